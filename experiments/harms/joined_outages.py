@@ -1,4 +1,8 @@
-"""The times without answers that a cell states: that of the users who had the most, and that of the next."""
+"""Sums up the total outages of a cell in at most two: for the users who went longest without answers, and for the next.
+
+A *total outage* is a harm in which some users got no answer at all. A cell may cover many, with overlapping users and
+times. A joined outage claims only the time in which all of its users were without answers.
+"""
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
@@ -9,12 +13,13 @@ from splitbrain.experiments.harms.severity import severity
 from splitbrain.experiments.store.harms import Harm, SpanMs
 from splitbrain.experiments.store.timeline import UserGroup
 
-SAME_TIME = 0.9  # of an outage's length, which further users must share
-SAME_SPAN = 0.7  # and of its longest span
+# Further users are added to an outage only if it keeps these shares of its whole length and of its longest span.
+SAME_TIME = 0.9
+SAME_SPAN = 0.7
 
 
-class _Time(NamedTuple):
-    """When none of some users got an answer."""
+class _Downtime(NamedTuple):
+    """Some users, and the times in which none of them got an answer."""
 
     users: frozenset[UserGroup]
     spans_ms: Sequence[SpanMs]
@@ -29,77 +34,97 @@ def longest_span_ms(spans_ms: Iterable[SpanMs]) -> float:
 
 
 def joined_outages(outages: Sequence[Harm]) -> tuple[Harm, ...]:
-    """One or two outages that stand for some, the longer first. The second may have the users of the first too."""
+    """One or two outages that stand for all of these, the longer first. The second may include the first's users."""
     if len(outages) == 1:
         return tuple(outages)
-    times = _times(outages)
-    longest = [time for time in times if time.length_ms >= SAME_TIME * times[0].length_ms]
-    joined = [_widened(_least_broken(longest), times)]
-    if others := [time for time in times if not time.users <= joined[0].users]:
-        joined.append(_widened(_least_broken(others), times))
-    return tuple(_as_harm(time, outages) for time in joined)
+    downtimes = _downtimes(outages)
+    longest_ms = downtimes[0].length_ms
+    about_longest = [downtime for downtime in downtimes if downtime.length_ms >= SAME_TIME * longest_ms]
+    first = _with_more_users(_with_longest_span(about_longest), downtimes)
+    of_other_users = [downtime for downtime in downtimes if not downtime.users <= first.users]
+    if not of_other_users:
+        return (_as_harm(first, outages),)
+    second = _with_more_users(_with_longest_span(of_other_users), downtimes)
+    return _as_harm(first, outages), _as_harm(second, outages)
 
 
-def _least_broken(times: Sequence[_Time]) -> _Time:
-    return max(times, key=lambda time: longest_span_ms(time.spans_ms))
+def _with_longest_span(downtimes: Sequence[_Downtime]) -> _Downtime:
+    return max(downtimes, key=lambda downtime: longest_span_ms(downtime.spans_ms))
 
 
-def _times(outages: Sequence[Harm]) -> list[_Time]:
-    """One for each set of users with the same outages, the longest first."""
+def _downtimes(outages: Sequence[Harm]) -> list[_Downtime]:
+    """A downtime for each set of users who were without answers at the same times, the longest first."""
+    spans_by_group: dict[UserGroup, list[SpanMs]] = {}
+    for outage in outages:
+        for group in outage.users:
+            spans_by_group.setdefault(group, []).extend(outage.spans_ms)
     users_by_spans: dict[tuple[SpanMs, ...], set[UserGroup]] = {}
-    for group in sorted({group for outage in outages for group in outage.users}):
-        theirs = (outage for outage in outages if group in outage.users)
-        spans_ms = _union(span for outage in theirs for span in outage.spans_ms)
-        users_by_spans.setdefault(spans_ms, set()).add(group)
-    times = (_Time(frozenset(users), spans_ms) for spans_ms, users in users_by_spans.items())
-    return sorted(times, key=lambda time: -time.length_ms)
+    for group in sorted(spans_by_group):
+        users_by_spans.setdefault(_union(spans_by_group[group]), set()).add(group)
+    downtimes = [_Downtime(frozenset(users), spans_ms) for spans_ms, users in users_by_spans.items()]
+    return sorted(downtimes, key=lambda downtime: -downtime.length_ms)
 
 
-def _widened(time: _Time, others: Sequence[_Time]) -> _Time:
-    """With all users who share nearly all of it. Only the shared time remains."""
-    widest = time
+def _with_more_users(downtime: _Downtime, others: Sequence[_Downtime]) -> _Downtime:
+    """A downtime with all other users who share nearly all of it, shortened to the time that they share."""
+    least_length_ms = SAME_TIME * downtime.length_ms
+    least_span_ms = SAME_SPAN * longest_span_ms(downtime.spans_ms)
+    widest = downtime
     for other in others:
-        both = _Time(widest.users | other.users, _overlaps(widest.spans_ms, other.spans_ms))
-        longest_ms = longest_span_ms(time.spans_ms)
-        if both.length_ms >= SAME_TIME * time.length_ms and longest_span_ms(both.spans_ms) >= SAME_SPAN * longest_ms:
-            widest = both
+        shared = _Downtime(widest.users | other.users, _overlaps(widest.spans_ms, other.spans_ms))
+        if shared.length_ms >= least_length_ms and longest_span_ms(shared.spans_ms) >= least_span_ms:
+            widest = shared
     return widest
 
 
-def _as_harm(time: _Time, outages: Sequence[Harm]) -> Harm:
-    """Like a single outage, it counts its failures if it has any."""
-    parts = [
-        part for part in outages if time.users.intersection(part.users) and _overlaps(time.spans_ms, part.spans_ms)
+def _as_harm(downtime: _Downtime, all_outages: Sequence[Harm]) -> Harm:
+    """The harm of a downtime. Its other fields, such as the cause, are those of the worst outage that it overlaps."""
+    outages = [
+        outage
+        for outage in all_outages
+        if downtime.users.intersection(outage.users) and _overlaps(downtime.spans_ms, outage.spans_ms)
     ]
-    counted = [part for part in parts if part.kind == "failed" and part.count] or parts
-    count = sum(part.count for part in counted)
-    unrecovered = {group for part in parts if part.lasts_to_end for group in part.users}
-    traffic = {group: part.traffic_share / len(part.users) for part in parts for group in part.users}
+    # Like a single outage, it counts its failed requests if it has any. The other requests only waited.
+    with_failures = [outage for outage in outages if outage.kind == "failed" and outage.count]
+    counted = with_failures or outages
+    count = sum(outage.count for outage in counted)
+    unrecovered_users: set[UserGroup] = set()
+    traffic_shares: dict[UserGroup, float] = {}
+    for outage in outages:
+        if outage.lasts_to_end:
+            unrecovered_users.update(outage.users)
+        for group in outage.users:
+            traffic_shares[group] = outage.traffic_share / len(outage.users)
+    worst = max(outages, key=lambda outage: (outage.count > 0, severity(outage)))
     return replace(
-        max(parts, key=lambda part: (part.count > 0, severity(part))),
+        worst,
         kind=counted[0].kind,
-        users=tuple(sorted(time.users)),
-        spans_ms=tuple(time.spans_ms),
-        length_ms=time.length_ms,
+        users=tuple(sorted(downtime.users)),
+        spans_ms=tuple(downtime.spans_ms),
+        length_ms=downtime.length_ms,
         count=count,
-        waited=sum(part.count + part.waited for part in parts) - count,
-        traffic_share=sum(traffic[group] for group in sorted(time.users)),
-        lasts_to_end=time.users <= unrecovered,
-        follows_heal=all(part.follows_heal for part in parts),
+        waited=sum(outage.count + outage.waited for outage in outages) - count,
+        traffic_share=sum(traffic_shares[group] for group in sorted(downtime.users)),
+        lasts_to_end=downtime.users <= unrecovered_users,
+        follows_heal=all(outage.follows_heal for outage in outages),
     )
 
 
 def _union(spans_ms: Iterable[SpanMs]) -> tuple[SpanMs, ...]:
+    """The time that some spans cover, in order."""
     joined: list[SpanMs] = []
     for begin_ms, end_ms in sorted(spans_ms):
-        if joined and begin_ms <= joined[-1][1]:
-            joined[-1] = joined[-1][0], max(joined[-1][1], end_ms)
-        else:
-            joined.append((begin_ms, end_ms))
+        if joined:
+            last_begin_ms, last_end_ms = joined[-1]
+            if begin_ms <= last_end_ms:
+                joined[-1] = (last_begin_ms, max(last_end_ms, end_ms))
+                continue
+        joined.append((begin_ms, end_ms))
     return tuple(joined)
 
 
 def _overlaps(spans_ms: Sequence[SpanMs], others_ms: Sequence[SpanMs]) -> list[SpanMs]:
+    """The times that both lists of spans cover."""
     overlaps_ms = []
     for begin_ms, end_ms in spans_ms:
         for other_begin_ms, other_end_ms in others_ms:

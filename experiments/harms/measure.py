@@ -1,4 +1,4 @@
-"""Gives what the search has found its share, length and cause."""
+"""Turns a fragment, which says only who was harmed and when, into a `Harm` with its share, length, cause and waits."""
 
 from collections.abc import Callable
 from functools import cached_property, lru_cache
@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.harms.baseline import Baseline
 from splitbrain.experiments.harms.classes import classify
 from splitbrain.experiments.harms.criteria import Criterion, Marked, slow_from_ns
-from splitbrain.experiments.harms.evidence import REFUSED, SLACK_NS, Evidence, RequestRows
+from splitbrain.experiments.harms.evidence import REFUSED, SLACK_NS, Evidence, Indexes, RequestRows
 from splitbrain.experiments.harms.fragment import Fragment
 from splitbrain.experiments.harms.main_cause import main_cause
 from splitbrain.experiments.harms.replies import nothing_found
@@ -20,74 +20,97 @@ from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store.harms import TOO_FEW_REPLICAS, Cause, Harm
 from splitbrain.experiments.users.requests import percentiles
 
-NEARLY_ALL = 0.9  # of a time
-MOST_CRITERIA = 8  # whose marks are kept; each sum has its own
-LEAST_SLOW = 5  # requests of a group, for its median to count
+NEARLY_ALL = 0.9  # the share of a time that a harm must cover to last throughout it
+MOST_CRITERIA = 8  # the marked requests of only so many are cached, since each sum of harms brings a new criterion
+LEAST_SLOW = 5  # a group needs so many slow requests for its median wait to count
 
 
 class HarmMeasure:
     """Makes the harms of one run."""
 
     def __init__(self, run: Evidence, baseline: Baseline) -> None:
-        self.facts, self.run, self._rows, self._baseline = run.facts, run, run.rows, baseline
+        self.run = run
+        self.facts = run.facts
+        self._rows = run.rows
+        self._baseline = baseline
         self._marked: Callable[[Criterion], Marked] = lru_cache(MOST_CRITERIA)(lambda criterion: criterion.mark(run))
-        self._traffic = np.bincount(run.rows.users, run.rows.sizes, len(run.facts.users))
+        self._requests_by_group = np.bincount(run.rows.users, run.rows.sizes, len(run.facts.users))
 
     @cached_property
     def shortfalls(self) -> Shortfalls:
         return Shortfalls(self.run, self._baseline.usual)
 
-    def harm(self, found: Fragment) -> Harm:
-        slot = found.criterion.slot
-        harmed = self._rows._replace(sizes=self._marked(found.criterion).harmed).where(found.harmed)
-        due = np.union1d(found.harmed, np.concatenate([self._rows.of(found.users, span) for span in found.spans]))
-        count, judged = int(harmed.sizes.sum()), self._rows.answered if slot == "stale" else self._rows.sizes
-        harm = Harm(
+    def harm(self, fragment: Fragment) -> Harm:
+        """The harm that a fragment stands for."""
+        # A row may stand for several requests. In `harmed`, its size counts only those that met the criterion.
+        harmed = self._rows._replace(sizes=self._marked(fragment.criterion).harmed).where(fragment.harmed)
+        due = self._due_during(fragment)
+        harm = self._basic_harm(fragment, harmed, due)
+        if harm.count:
+            if fragment.slot == "stale":
+                return replace(harm, reply=nothing_found(self.facts.replies, harm.users))
+            if fragment.slot == "slow":
+                harm = _with_waits(harm, harmed, self._baseline.usual_wait_ns(harmed.users))
+            else:
+                harm = self._with_reply(harm, harmed)
+            if fragment.slot == "failed" and fragment.is_total:
+                harm = self._with_waiting(harm, self._rows.where(due))
+            if fragment.slot == "refused":
+                harm = replace(harm, refused=harm.count, refusal=self._commonest_error(harmed).removeprefix(REFUSED))
+        if self.facts.is_closed(fragment.users):
+            harm = self._with_throughput(harm, fragment)
+        return harm
+
+    def _due_during(self, fragment: Fragment) -> Indexes:
+        """The rows of a fragment's users that were due in its spans, and the harmed ones that were due earlier."""
+        in_spans = np.concatenate([self._rows.of(fragment.users, span) for span in fragment.spans])
+        return np.union1d(fragment.harmed, in_spans)
+
+    def _basic_harm(self, fragment: Fragment, harmed: RequestRows, due: Indexes) -> Harm:
+        """A harm with the fields that every kind has."""
+        slot = fragment.slot
+        count = int(harmed.sizes.sum())
+        could_be_harmed = self._rows.answered if slot == "stale" else self._rows.sizes  # only an answer can be stale
+        cause = None
+        if count and slot != "stale":
+            cause = self._cause(harmed, with_errors=slot == "failed")
+        return Harm(
             kind="failed" if slot == "refused" else slot,
-            users=self.facts.groups(found.users),
-            share=count / max(1, int(judged[due].sum())),
-            length_ms=length_ns(found.spans) / 1e6,
-            spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in found.spans),
-            cause=None if slot == "stale" or not count else self._cause(harmed, with_errors=slot == "failed"),
-            fault=self.facts.fault_before(found.felt_ns),
-            row=found.row,
+            users=self.facts.groups(fragment.users),
+            share=count / max(1, int(could_be_harmed[due].sum())),
+            length_ms=length_ns(fragment.spans) / 1e6,
+            spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in fragment.spans),
+            cause=cause,
+            fault=self.facts.fault_before(fragment.felt_ns),
+            row=fragment.row,
             count=count,
-            usual_share=float(found.usual_share),
-            traffic_share=float(self._traffic[list(found.users)].sum() / self._traffic.sum()),
-            is_throughout=self._is_throughout(found),
-            is_after_heal=all(map(self._is_after_heal, found.spans)),
-            follows_heal=self._follows_heal(found),
-            lasts_to_end=self._lasts_to_end(found),
-            is_total=found.is_total,
-            slow_from_ms=self._slow_from_ms(found),
+            usual_share=float(fragment.usual_share),
+            traffic_share=float(self._requests_by_group[list(fragment.users)].sum() / self._requests_by_group.sum()),
+            is_throughout=self._is_throughout(fragment),
+            is_after_heal=all(map(self._is_after_heal, fragment.spans)),
+            follows_heal=self._follows_heal(fragment),
+            lasts_to_end=self._lasts_to_end(fragment),
+            is_total=fragment.is_total,
+            slow_from_ms=self._slow_from_ms(fragment),
         )
-        if not count:
-            return self._with_throughput(harm, found) if self.facts.is_closed(found.users) else harm
-        if slot == "stale":
-            return replace(harm, reply=nothing_found(self.facts.replies, harm.users))
-        if slot == "slow":
-            harm = _with_waits(harm, harmed, self._baseline.usual_wait_ns(harmed.users))
-        else:
-            harm = self._with_reply(harm, harmed)
-        if slot == "failed" and found.is_total:
-            harm = self._with_waiting(harm, self._rows.where(due))
-        if slot == "refused":
-            harm = replace(harm, refused=harm.count, refusal=self._commonest_error(harmed).removeprefix(REFUSED))
-        return self._with_throughput(harm, found) if self.facts.is_closed(found.users) else harm
 
     def _with_waiting(self, outage: Harm, due: RequestRows) -> Harm:
-        """Counts the requests that waited an outage out. If they are most, the cause is theirs."""
+        """Adds the requests that were answered after an outage. If they outnumber its failures, their cause counts."""
         waited = due._replace(sizes=classify(Evidence(self.facts, due), [outage]).slow)
         count = int(waited.sizes.sum())
         cause = self._cause(waited, with_errors=False) if count > outage.count else None
         return replace(outage, waited=count, cause=cause or outage.cause)
 
     def _cause(self, harmed: RequestRows, *, with_errors: bool) -> Cause | None:
-        """The fact that explains these requests, or else the commonest error."""
+        """The recorded fact that explains these requests, or else, `with_errors`, their commonest error."""
         counts = np.bincount(harmed.causes, harmed.sizes)
-        known = {cause: int(count) for cause, count in zip(self.facts.causes, counts, strict=False) if cause and count}
-        if fact := main_cause(known, int(harmed.sizes.sum())):
+        counts_by_cause = {}
+        for cause, count in zip(self.facts.causes, counts, strict=False):
+            if cause and count:
+                counts_by_cause[cause] = int(count)
+        if fact := main_cause(counts_by_cause, int(harmed.sizes.sum())):
             return fact
+        # A store may report too few replicas although the record shows no such outage.
         lacks_replicas = np.isin(np.array(self.facts.errors), TOO_FEW_REPLICAS)[harmed.errors]
         if 2 * harmed.sizes[lacks_replicas].sum() >= harmed.sizes.sum():
             return Cause(kind="too_few_replicas")
@@ -98,87 +121,106 @@ class HarmMeasure:
         return self.facts.errors[int(np.bincount(rows.errors, rows.sizes).argmax())]
 
     def _with_reply(self, harm: Harm, failed: RequestRows) -> Harm:
-        """The commonest status of these requests, with the first body that the users who got it have seen."""
-        for users, error, reply in self.facts.replies:
-            if users in harm.users and error in self.facts.errors:
-                own = failed.where(failed.errors == self.facts.errors.index(error))
-                if (count := int(own.sizes.sum())) > harm.replied and self.facts.users.index(users) in own.users:
-                    harm = replace(harm, reply=reply, replied=count)
+        """Adds the commonest HTTP status of these requests, with the first body that the users who got it have seen."""
+        for group, error, reply in self.facts.replies:
+            if group not in harm.users or error not in self.facts.errors:
+                continue
+            with_error = failed.where(failed.errors == self.facts.errors.index(error))
+            count = int(with_error.sizes.sum())
+            if count > harm.replied and self.facts.users.index(group) in with_error.users:
+                harm = replace(harm, reply=reply, replied=count)
         return harm
 
-    def _slow_from_ms(self, found: Fragment) -> tuple[float | None, ...]:
-        limits_ns = found.criterion.limits_ns
-        if found.is_total and found.criterion.slot == "failed":
+    def _slow_from_ms(self, fragment: Fragment) -> tuple[float | None, ...]:
+        """For each of the harm's groups, the latency from which an answer belongs to the harm; None if none does."""
+        limits_ns = fragment.criterion.limits_ns
+        if fragment.is_total and fragment.slot == "failed":  # the answers that waited for its end belong to it too
             limits_ns = tuple(slow_from_ns(self._baseline.waits.median_ns).tolist())
-        users = sorted(found.users, key=lambda index: self.facts.users[index]) if limits_ns else ()
+        if not limits_ns:
+            return ()
+        users = sorted(fragment.users, key=lambda index: self.facts.users[index])
         return tuple(limits_ns[index] / 1e6 if limits_ns[index] < np.inf else None for index in users)
 
-    def _with_throughput(self, harm: Harm, found: Fragment) -> Harm:
-        """Clients that wait send nothing, so a harm's share is of their time, and it lowers their throughput."""
-        ours, usual = self.shortfalls.actual, self.shortfalls.usual
+    def _with_throughput(self, harm: Harm, fragment: Fragment) -> Harm:
+        """Adds a closed loop's throughput. Its clients send nothing while they wait, so the share is of their time."""
+        actual, usual = self.shortfalls.actual, self.shortfalls.usual
         return replace(
             harm,
-            share=ours.share_of_time(found.users, found.spans, self._marked(found.criterion).harmed),
-            throughput_ops_s=ours.ops_s(found.users, found.spans),
-            usual_throughput_ops_s=usual.overall_ops_s(found.users),
+            share=actual.share_of_time(fragment.users, fragment.spans, self._marked(fragment.criterion).harmed),
+            throughput_ops_s=actual.ops_s(fragment.users, fragment.spans),
+            usual_throughput_ops_s=usual.overall_ops_s(fragment.users),
         )
 
-    def _is_throughout(self, found: Fragment) -> bool:
-        """Whether it covers the one time of its faults, and little more. Without faults, it must cover the run."""
-        faults = self.facts.turns.faults_of(found.row)
+    def _is_throughout(self, fragment: Fragment) -> bool:
+        """Whether a fragment lasts about as long as its row's faults, or, without faults, as the run."""
+        faults = self.facts.turns.faults_of(fragment.row)
         times = union(clipped(fault.span, self.facts.span) for fault in faults) if faults else [self.facts.span]
-        return (
-            len(times) == 1 and length_ns(times) >= NEARLY_ALL * length_ns(found.spans) and self._goes_on(found, *times)
-        )
-
-    def _lasts_to_end(self, found: Fragment) -> bool:
-        """Only a later read can show that a missing write is back, however early the last one was."""
-        last, end_ns = found.spans[-1], self.facts.span.end_ns
-        if found.criterion.slot == "stale" and not len(self._rows.of(found.users, Span(last.end_ns, end_ns))):
-            return True
-        return self._goes_on(found, Span(last.begin_ns, end_ns))
-
-    def _goes_on(self, found: Fragment, time: Span) -> bool:
-        """Whether it covers nearly all of a time, and no requests in the rest show a recovery."""
-        marked, rest = self._marked(found.criterion), without(time, found.spans)
-        if length_ns(rest) > (1 - NEARLY_ALL) * length_ns([time]):
+        if len(times) != 1:
             return False
-        during = marked.tally(self._rows.of(found.users, time))
-        others = (marked.tally(self._rows.of(found.users, span)) for span in rest)
-        if found.is_pause:
-            return not rest
-        if found.is_total:
-            return all(seen.harmed == seen.judged for seen in others)
-        return all(evidence_of_more(during, seen) < CLEAR for seen in others)
+        is_hardly_longer = length_ns(times) >= NEARLY_ALL * length_ns(fragment.spans)
+        return is_hardly_longer and self._covers(fragment, times[0])
 
-    def _follows_heal(self, found: Fragment) -> bool:
-        """Whether each span began after a heal of its row. What follows a brief fault is taken for its effect."""
-        for span in found.spans:
-            felt_ns = max(found.felt_ns, span.begin_ns + SLACK_NS)
-            faults = self.facts.turns.last_in_force(found.row, felt_ns)
-            if faults is None or not faults.begin_ns + 2 * SLACK_NS < faults.end_ns <= felt_ns:
+    def _lasts_to_end(self, fragment: Fragment) -> bool:
+        """Whether the run ended before the fragment's users recovered."""
+        last_span, end_ns = fragment.spans[-1], self.facts.span.end_ns
+        if fragment.slot == "stale":
+            # Only a later read can show that a missing write is back, however early the last one was.
+            later_requests = self._rows.of(fragment.users, Span(last_span.end_ns, end_ns))
+            if not len(later_requests):
+                return True
+        return self._covers(fragment, Span(last_span.begin_ns, end_ns))
+
+    def _covers(self, fragment: Fragment, time: Span) -> bool:
+        """Whether a fragment covers nearly all of a time, and no requests in the gaps show a recovery."""
+        gaps = without(time, fragment.spans)
+        if length_ns(gaps) > (1 - NEARLY_ALL) * length_ns([time]):
+            return False
+        if fragment.is_pause:
+            return not gaps
+        marked = self._marked(fragment.criterion)
+        gap_tallies = (marked.tally(self._rows.of(fragment.users, gap)) for gap in gaps)
+        if fragment.is_total:
+            return all(tally.harmed == tally.judged for tally in gap_tallies)
+        whole_tally = marked.tally(self._rows.of(fragment.users, time))
+        return all(evidence_of_more(whole_tally, tally) < CLEAR for tally in gap_tallies)
+
+    def _follows_heal(self, fragment: Fragment) -> bool:
+        """Whether each span of a fragment began after a heal of its row's faults."""
+        for span in fragment.spans:
+            felt_ns = max(fragment.felt_ns, span.begin_ns + SLACK_NS)
+            in_force = self.facts.turns.last_in_force(fragment.row, felt_ns)
+            if in_force is None or felt_ns < in_force.end_ns:
                 return False
+            if length_ns([in_force]) <= 2 * SLACK_NS:
+                return False  # what follows so brief a fault is the effect of the fault, not of its heal
         return True
 
     def _is_after_heal(self, span: Span) -> bool:
-        """Whether no fault is active in it, and the last change before it was a heal."""
+        """Whether no fault of any row is active in a span, and the last change before it was a heal."""
         begun = [fault.span for fault in self.facts.faults if fault.span.begin_ns < span.end_ns]
-        last = max(begun, key=lambda fault: (fault.end_ns, fault.begin_ns), default=None)
-        healed_by_ns = min(span.begin_ns + SLACK_NS, span.end_ns - 1)  # a request in flight can be the first
-        return last is not None and last.begin_ns + SLACK_NS < last.end_ns <= healed_by_ns
+        if not begun:
+            return False
+        last_to_end = max(begun, key=lambda fault: (fault.end_ns, fault.begin_ns))
+        is_momentary = length_ns([last_to_end]) <= SLACK_NS
+        # The span may begin a little before the heal, with a request that was in flight then.
+        healed_by_ns = min(span.begin_ns + SLACK_NS, span.end_ns - 1)
+        return not is_momentary and last_to_end.end_ns <= healed_by_ns
 
 
-def _with_waits(harm: Harm, harmed: RequestRows, usual_ns: float) -> Harm:
-    def median_ms(rows: RequestRows) -> float:
-        return percentiles(rows.waits_ns / 1e6, rows.sizes.astype(np.int32), 50)[0]
-
-    groups = np.flatnonzero(np.bincount(harmed.users, harmed.sizes) >= LEAST_SLOW)
-    medians_ms = [median_ms(harmed), *(median_ms(harmed.where(harmed.users == one)) for one in groups)]
+def _with_waits(harm: Harm, slow: RequestRows, usual_ns: float) -> Harm:
+    """Adds how long the slow requests took. The range is that of the medians, of all and of each group."""
+    median_ms = _median_wait_ms(slow)
+    groups = np.flatnonzero(np.bincount(slow.users, slow.sizes) >= LEAST_SLOW)
+    medians_ms = [median_ms] + [_median_wait_ms(slow.where(slow.users == group)) for group in groups]
     return replace(
         harm,
-        wait_ms=medians_ms[0],
+        wait_ms=median_ms,
         wait_range_ms=(min(medians_ms), max(medians_ms)),
-        mean_wait_ms=float(np.average(harmed.waits_ns / 1e6, weights=harmed.sizes)),
-        longest_wait_ms=float(harmed.waits_ns.max() / 1e6),
+        mean_wait_ms=float(np.average(slow.waits_ns / 1e6, weights=slow.sizes)),
+        longest_wait_ms=float(slow.waits_ns.max() / 1e6),
         usual_wait_ms=usual_ns / 1e6,
     )
+
+
+def _median_wait_ms(rows: RequestRows) -> float:
+    return percentiles(rows.waits_ns / 1e6, rows.sizes.astype(np.int32), 50)[0]
