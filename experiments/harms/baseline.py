@@ -14,7 +14,7 @@ LEAST_REQUESTS = 5  # for a usual wait
 
 
 class UsualWaits(NamedTuple):
-    """Of the answers without faults. Each array has an entry for each of `Facts.users`, infinite if it got none."""
+    """How long answers take without faults. Each array has an entry for each of `Facts.users`, infinite if unknown."""
 
     median_ns: NDArray[np.float64]
     p99_ns: NDArray[np.float64]
@@ -22,14 +22,14 @@ class UsualWaits(NamedTuple):
 
 
 class Baseline(NamedTuple):
-    """Its rows have the indexes of users of the run that is measured."""
+    """What users get without faults. Its requests number their users as the measured run does."""
 
     usual: Evidence  # the requests before any fault or change of load
     waits: UsualWaits
     calm: Evidence | None = None  # the whole of a calm run
 
     def usual_wait_ns(self, users: Column) -> int:
-        """The median over some rows' users; 0 if most never got an answer."""
+        """The median of the usual waits of some rows' users; 0 if most of them never got an answer."""
         waits_ns = np.sort(self.waits.median_ns[users])  # `np.median` takes ten times as long for so few
         if not len(waits_ns):
             return 0
@@ -39,15 +39,16 @@ class Baseline(NamedTuple):
 
 def baseline_of(run: Evidence, calm: Evidence | None = None) -> Baseline:
     before = _undisturbed(run)
-    own_waits = _usual_waits(before.rows, run)
+    waits_before = _usual_waits(before.rows, run)
     if calm is None:
-        return Baseline(before, own_waits)
+        return Baseline(before, waits_before)
     calm = _with_users_of(run.facts, calm)
     usual = _undisturbed(calm)
     waits = _usual_waits(usual.rows, run)
-    if run.facts.faults:  # in real time the two runs may have had different leaders from the start
-        has_own = answers_by_group(before) >= LEAST_REQUESTS
-        waits = UsualWaits._make(np.where(has_own, np.maximum(own_waits, waits), waits))
+    if run.facts.faults:
+        # In real time the two runs may have had different leaders from the start, so the longer waits count.
+        has_enough_before = answers_by_group(before) >= LEAST_REQUESTS
+        waits = UsualWaits._make(np.where(has_enough_before, np.maximum(waits_before, waits), waits))
     return Baseline(usual, waits, calm)
 
 
@@ -68,16 +69,19 @@ def _undisturbed(run: Evidence) -> Evidence:
     if until_ns is None:
         return Evidence(facts, rows.where(rows.due_ns >= begin_ns))
     rows = rows.where(rows.ended_ns < until_ns)
-    is_borrowed = (rows.due_ns >= until_ns // 2) & (rows.answered > rows.late)
-    # Stale reads and refusals are not counted in the warm-up.
-    is_borrowed &= ~np.isin(rows.users, rows.users[rows.stale + Evidence(facts, rows).refusals() > 0])
+    is_recent_and_timely = (rows.due_ns >= until_ns // 2) & (rows.answered > rows.late)
+    # Stale reads and refusals are not counted in the warm-up, so its requests would dilute the share of those.
+    has_wrong_answer = rows.stale + Evidence(facts, rows).refusals() > 0
+    is_borrowed = is_recent_and_timely & ~np.isin(rows.users, rows.users[has_wrong_answer])
     facts = replace(facts, span=Span(begin_ns, max(begin_ns, until_ns)), faults=())
     return Evidence(facts, rows.where((rows.due_ns >= begin_ns) | is_borrowed))
 
 
 def _with_users_of(facts: Facts, other: Evidence) -> Evidence:
-    """Another run's evidence for these users."""
-    indexes = np.array([facts.users.index(one) if one in facts.users else -1 for one in other.facts.users], np.int64)
+    """Another run's evidence, with its users numbered as in `facts`. The requests of any other users are left out."""
+    indexes = np.array(
+        [facts.users.index(group) if group in facts.users else -1 for group in other.facts.users], np.int64
+    )
     rows = other.rows._replace(users=indexes[other.rows.users])
     return Evidence(replace(other.facts, users=facts.users), rows.where(rows.users >= 0))
 
@@ -85,11 +89,15 @@ def _with_users_of(facts: Facts, other: Evidence) -> Evidence:
 def _usual_waits(usual: RequestRows, run: Evidence) -> UsualWaits:
     """For a group with too few usual answers, the lower quartile of the whole run stands for the median."""
     waits_ns = np.full((len(UsualWaits._fields), len(run.facts.users)), np.inf)
-    for index in range(len(run.facts.users)):
-        for rows, least, percents in ((usual, LEAST_REQUESTS, (50, 99, 100)), (run.rows, 1, (25, 100, 100))):
-            answers = rows.where(np.flatnonzero((rows.users == index) & (rows.answered > 0)))
-            if answers.sizes.sum() >= least:
-                own_ns = answers.waits_ns.astype(np.float64)
-                waits_ns[:, index] = percentiles(own_ns, answers.sizes.astype(np.int32), *percents)
-                break
+    for group in range(len(run.facts.users)):
+        answers, percents = _answers_of(usual, group), (50, 99, 100)
+        if answers.sizes.sum() < LEAST_REQUESTS:
+            answers, percents = _answers_of(run.rows, group), (25, 100, 100)
+        if answers.sizes.sum():
+            group_waits_ns = answers.waits_ns.astype(np.float64)
+            waits_ns[:, group] = percentiles(group_waits_ns, answers.sizes.astype(np.int32), *percents)
     return UsualWaits._make(waits_ns)
+
+
+def _answers_of(rows: RequestRows, group: int) -> RequestRows:
+    return rows.where(np.flatnonzero((rows.users == group) & (rows.answered > 0)))

@@ -17,12 +17,15 @@ def cause_text(cause: Cause) -> str:
         return f"{cause_text(replace(cause, has_slow_start=False))}; then a slow restart"
     of_service = f" of {cause.service}" if cause.service else ""
     match cause.kind:
-        case "no_leader" | "no_server" if cause.is_cut_off:
-            return f"no {'leader' if cause.kind == 'no_leader' else 'server'}{of_service} in reach"
+        case "no_leader" if cause.is_cut_off:
+            return f"no leader{of_service} in reach"
+        case "no_server" if cause.is_cut_off:
+            return f"no server{of_service} in reach"
         case "too_few_replicas" if cause.is_cut_off:
             return f"too few replicas{of_service} in reach"
-        case "no_leader" if leaders := cause.stalled_leaders:
-            return f"{some(leaders)} {'stay leaders' if leaders[1:] else 'stays leader'}{of_service}"
+        case "no_leader" if cause.stalled_leaders:
+            stay = "stay leaders" if len(cause.stalled_leaders) > 1 else "stays leader"
+            return f"{some(cause.stalled_leaders)} {stay}{of_service}"
         case "no_leader":
             return f"no leader{of_service} with a quorum"
         case "too_few_replicas":
@@ -31,7 +34,8 @@ def cause_text(cause: Cause) -> str:
             return f"no server{of_service} up"
         case "saturated" | "starting":
             servers = some(cause.servers) or f"a server{of_service}"
-            return f"{servers} {'are' if cause.servers[1:] else 'is'} {cause.kind}"
+            verb = "are" if len(cause.servers) > 1 else "is"
+            return f"{servers} {verb} {cause.kind}"
         case "lost_messages":
             return "loss; try transport: tcp"
         case "silent_server":
@@ -58,26 +62,36 @@ def reply_note(reply: Reply) -> str:
 
 def exits_text(exits: Sequence[Exit]) -> str:
     """`app1 exits`, `n1 and n2 exit 5 times in all`."""
-    servers, count = list(dict.fromkeys(one.server for one in exits)), sum(one.count for one in exits)
-    times = (" twice" if count == 2 else f" {count:,} times") + " in all" * (len(servers) > 1)
-    return f"{some(servers)} {'exit' if servers[1:] else 'exits'}" + times * (count > len(servers))
+    servers = list(dict.fromkeys(ended.server for ended in exits))
+    count = sum(ended.count for ended in exits)
+    verb = "exit" if len(servers) > 1 else "exits"
+    text = f"{some(servers)} {verb}"
+    if count > len(servers):
+        text += " twice" if count == 2 else f" {count:,} times"
+        if len(servers) > 1:
+            text += " in all"
+    return text
 
 
 def exits_note(exits: Sequence[Exit]) -> str:
-    """The first few reasons, each with its servers."""
-    servers: dict[str, list[str]] = {}
+    """The first few reasons, each with its servers: `n1 and n2 ended with status 1, after out of memory`."""
+    servers_by_reason: dict[str, list[str]] = {}
     for ended in sorted(exits, key=lambda ended: ended.at_ms):
-        how = f"signal {-ended.status}" if ended.status < 0 else f"status {ended.status}"
-        how += " before the run" * ended.is_before_run + f", after {one_line(ended.line)}" * bool(ended.line)
-        servers.setdefault(how, []).append(ended.server)
-    reasons = [f"{some(sorted(set(names)))} ended with {how}" for how, names in servers.items()]
-    return "; ".join(reasons[:MOST_NAMED])
+        reason = f"signal {-ended.status}" if ended.status < 0 else f"status {ended.status}"
+        if ended.is_before_run:
+            reason += " before the run"
+        if ended.line:
+            reason += f", after {one_line(ended.line)}"
+        servers_by_reason.setdefault(reason, []).append(ended.server)
+    texts = [f"{some(sorted(set(servers)))} ended with {reason}" for reason, servers in servers_by_reason.items()]
+    return "; ".join(texts[:MOST_NAMED])
 
 
 def first_start_text(losses: Sequence[FirstStartLoss]) -> str:
     """`n3 lost files of its first start`."""
     servers = list(dict.fromkeys(loss.server for loss in losses))
-    return f"{some(servers)} lost files of {'their' if servers[1:] else 'its'} first start"
+    whose = "their" if len(servers) > 1 else "its"
+    return f"{some(servers)} lost files of {whose} first start"
 
 
 def first_start_note(losses: Sequence[FirstStartLoss]) -> str:
@@ -100,7 +114,8 @@ def outage_text(outage: Outage, *, has_length: bool = True) -> str:
 
 def machine_late_text(times: Sequence[LateTime]) -> str:
     """`machine late from 4.1 to 5.9 s (51 failed)`, `machine late for 2 s between 1 and 9 s`."""
-    spans = union(Span(round(time.span_ms[0] * 1e6), round(time.span_ms[1] * 1e6)) for time in times)
+    spans_ms = [time.span_ms for time in times]
+    spans = union(Span(round(begin_ms * 1e6), round(end_ms * 1e6)) for begin_ms, end_ms in spans_ms)
     begin, end = (f"{at_ns / 1e9:.1f}".removesuffix(".0") for at_ns in (spans[0].begin_ns, spans[-1].end_ns))
     if begin == end:
         text = f"machine late at {begin} s"

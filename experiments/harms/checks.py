@@ -1,4 +1,4 @@
-"""The harms that are checks which did not pass."""
+"""Turns each check that did not pass, such as that of linearizability, into a harm."""
 
 from msgspec.structs import replace
 
@@ -7,29 +7,31 @@ from splitbrain.experiments.store.harms import Harm
 
 
 def with_checks(summary: Summary, calm: Summary | None = None) -> Summary:
-    """A summary whose harms begin with its checks.
+    """A summary whose harms begin with the checks that did not pass.
 
     A check is among the usual harms if the calm run has the same result. Without a calm run, it is if the run had no
     fault, or if the operations that show the failure came before the first.
     """
-    if (impact := summary.impact) is None:
+    impact = summary.impact
+    if impact is None:
         return summary
-    found = _not_passed(summary)
-    results = {(one.check, one.is_unknown) for one in _not_passed(calm)} if calm else set()
-    usual = [
-        one
-        for one in found
-        if ((one.check, one.is_unknown) in results if calm else _is_before(one, impact.disturbed_from_ms))
-    ]
-    added = [one for one in found if one not in usual]
-    harms, usual_harms = ([one for one in own if one.kind != "check"] for own in (impact.harms, impact.usual_harms))
-    return replace(
-        summary, impact=replace(impact, harms=_ranked(added, harms), usual_harms=_ranked(usual, usual_harms))
+    checks = _not_passed(summary)
+    if calm:
+        calm_results = {(harm.check, harm.is_unknown) for harm in _not_passed(calm)}
+        usual = [harm for harm in checks if (harm.check, harm.is_unknown) in calm_results]
+    else:
+        usual = [harm for harm in checks if _is_before(harm, impact.disturbed_from_ms)]
+    added = [harm for harm in checks if harm not in usual]
+    impact = replace(
+        impact, harms=_checks_first(added, impact.harms), usual_harms=_checks_first(usual, impact.usual_harms)
     )
+    return replace(summary, impact=impact)
 
 
-def _ranked(checks: list[Harm], others: list[Harm]) -> tuple[Harm, ...]:
-    return tuple(sorted((*checks, *others), key=lambda harm: harm.is_unknown))
+def _checks_first(checks: list[Harm], harms: tuple[Harm, ...]) -> tuple[Harm, ...]:
+    """These checks in place of any among the harms, and before the others. Whatever is unknown comes last."""
+    others = [harm for harm in harms if harm.kind != "check"]
+    return tuple(sorted(checks + others, key=lambda harm: harm.is_unknown))
 
 
 def _not_passed(summary: Summary) -> list[Harm]:

@@ -37,17 +37,20 @@ def classify(run: Evidence, harms: Iterable[Harm] = ()) -> Classes:
     for harm in harms:
         for group, limit_ms in zip(harm.users, harm.slow_from_ms, strict=False):
             if limit_ms is not None:
-                sent = rows.of(frozenset([facts.users.index(group)]))
-                slow = sent[rows.waits_ns[sent] / 1e6 >= limit_ms]
-                is_slow[slow] |= is_during(harm, rows.where(slow))
+                of_group = rows.of(frozenset([facts.users.index(group)]))
+                over_limit = of_group[rows.waits_ns[of_group] / 1e6 >= limit_ms]
+                is_slow[over_limit] |= is_during(harm, rows.where(over_limit))
     refused = run.refusals()
     stale = np.minimum(rows.stale, rows.answered - refused)
     fresh = rows.answered - refused - stale
-    return Classes(rows.sizes - rows.answered, refused, stale, fresh * is_slow, fresh * ~is_slow)
+    slow = np.where(is_slow, fresh, 0)
+    return Classes(failed=rows.sizes - rows.answered, refused=refused, stale=stale, slow=slow, fine=fresh - slow)
 
 
 def is_during(harm: Harm, rows: RequestRows) -> Mask:
     """The rows that were due in a harm's spans. A total outage also has those that were in flight as it began."""
     begins_ns, ends_ns = np.rint(np.reshape(harm.spans_ms, (-1, 2)).T * 1e6)
-    begun = begins_ns.searchsorted(rows.ended_ns if harm.is_total else rows.due_ns, "right")
-    return np.asarray(begun > ends_ns.searchsorted(rows.due_ns, "right"))
+    # A request meets a span if more spans have begun than have ended.
+    spans_begun = begins_ns.searchsorted(rows.ended_ns if harm.is_total else rows.due_ns, "right")
+    spans_ended = ends_ns.searchsorted(rows.due_ns, "right")
+    return np.asarray(spans_begun > spans_ended)

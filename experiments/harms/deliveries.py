@@ -40,8 +40,8 @@ class Deliveries(NamedTuple):
 
 def deliveries_of(recording: Recording, table: Table) -> dict[Group, Requests]:
     """A request for each acknowledged message. It is answered when a consumer gets the message."""
-    found = deliveries_in(recording) if table.requests else None
-    return found.requests if found else {}
+    deliveries = deliveries_in(recording) if table.requests else None
+    return deliveries.requests if deliveries else {}
 
 
 @once_per_history
@@ -55,34 +55,47 @@ def deliveries_in(run: Recording) -> Deliveries | None:
 
 
 def _deliveries(run: Recording) -> Deliveries | None:
-    disturbed_ns = min([run.end_ns, *run.rate_changes_ns, *(fault.earliest_ns for fault in run.faults)])
-    rows, waiting, first_ns = _Rows(run), dict[Value, Operation](), None
+    rows = _Rows(run)
+    waiting: dict[Value, Operation] = {}  # the sends of the messages that no consumer has got yet
+    first_delivery_ns = None
     for at_ns, message, send in heapq.merge(_sends(run), _takes(run), key=itemgetter(0)):
         if send:
             waiting[message] = send
-        elif send := waiting.pop(message, None):
-            first_ns = at_ns if first_ns is None else first_ns
-            rows.add(send, got_ns=at_ns)
-    if first_ns is None and not (run.faults and EventTaken in (run.system_events or ())):
+        elif delivered := waiting.pop(message, None):
+            rows.add(delivered, got_ns=at_ns)
+            if first_delivery_ns is None:
+                first_delivery_ns = at_ns
+    # Without any delivery, only a fault in a system that is known to have consumers shows that some were due.
+    if first_delivery_ns is None and not (run.faults and EventTaken in (run.system_events or ())):
         return None
     if waiting and not waiting.keys().isdisjoint(_effects(run)):  # some consumer works without `take`
         return None
     for send in waiting.values():
         rows.add(send, got_ns=None)
-    # Consumers need a while to start, which is no harm.
-    since_ns = first_ns if first_ns is not None and first_ns <= disturbed_ns else 0
-    requests = {}
-    for group, own in rows.requests():
+    return Deliveries(_judged_requests(run, rows, first_delivery_ns))
+
+
+def _judged_requests(run: Recording, rows: "_Rows", first_delivery_ns: int | None) -> dict[Group, Requests]:
+    """Each group's rows, of which those are `served` that came in time, or that might still have come in time."""
+    disturbed_ns = min([run.end_ns, *run.rate_changes_ns, *(fault.earliest_ns for fault in run.faults)])
+    started_ns = 0
+    if first_delivery_ns is not None and first_delivery_ns <= disturbed_ns:
+        started_ns = first_delivery_ns  # consumers need a while to start, which is no harm
+    by_group = {}
+    for group, requests in rows.requests():
+        requests = requests.where((requests.due_ns >= started_ns) | ~requests.answered)
+        if not len(requests.sizes):
+            continue
         margin_ns = run.late_margins_ns.get(group.workload, LATE_MARGIN_NS)
-        own = own.where((own.due_ns >= since_ns) | ~own.answered)
-        if len(own.sizes):
-            due_until_ns = run.end_ns - margin_ns - _longest_wait_ns(own, disturbed_ns, run.end_ns - margin_ns)
-            in_time = own.ended_ns - own.due_ns <= _usual_wait_ns(own, disturbed_ns) + margin_ns
-            requests[group] = own._replace(served=np.where(own.answered, in_time, own.due_ns >= due_until_ns))
-    return Deliveries(requests)
+        came_in_time = requests.ended_ns - requests.due_ns <= _usual_wait_ns(requests, disturbed_ns) + margin_ns
+        lately_ns = run.end_ns - margin_ns
+        may_still_come = requests.due_ns >= lately_ns - _longest_wait_ns(requests, disturbed_ns, lately_ns)
+        by_group[group] = requests._replace(served=np.where(requests.answered, came_in_time, may_still_come))
+    return by_group
 
 
 def _sends(run: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
+    """The time in ns, the message and the operation of each acknowledged send."""
     functions = {name: SENDS[model] for name, model in run.models.items() if model in SENDS}
     for send in of_functions(of_workloads(run.history, functions), *SENDS.values()):
         if send.outcome == "ok" and send.function == functions[send.workload]:
@@ -90,38 +103,47 @@ def _sends(run: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
 
 
 def _takes(run: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
+    """The time in ns and the message of each `take`. The None tells it from a send, with which it is merged."""
     for observed in of_kinds(run.events, CallBegan):
-        if isinstance(call := observed.event, CallBegan) and call.function == "take":
+        call = observed.event
+        if isinstance(call, CallBegan) and call.function == "take":
             yield observed.time_ns, call.value, None
 
 
 def _effects(run: Recording) -> Iterator[Value]:
     """The messages whose effects each workload's last read shows."""
     for name, model in run.models.items():
-        last: Any = None
-        for read in of_functions(of_workloads(run.history, [name]), "read") if model in SENDS else ():
-            last = read.result or last
-        if last:
-            yield from last[1] if model == "orders" else last
+        if model not in SENDS:
+            continue
+        last_result: Any = None
+        for read in of_functions(of_workloads(run.history, [name]), "read"):
+            last_result = read.result or last_result
+        if last_result:  # a read of `orders` gives the orders, and then their events
+            yield from last_result[1] if model == "orders" else last_result
 
 
-def _usual_wait_ns(own: Requests, disturbed_ns: int) -> float:
-    usual = own.where(own.answered & (own.ended_ns <= disturbed_ns))
-    return percentiles((usual.ended_ns - usual.due_ns).astype(float), usual.sizes, 50)[0] if len(usual.sizes) else 0
+def _usual_wait_ns(requests: Requests, disturbed_ns: int) -> float:
+    """The median wait before the first fault; 0 if nothing was delivered by then."""
+    usual = requests.where(requests.answered & (requests.ended_ns <= disturbed_ns))
+    if not len(usual.sizes):
+        return 0
+    return percentiles((usual.ended_ns - usual.due_ns).astype(float), usual.sizes, 50)[0]
 
 
-def _longest_wait_ns(own: Requests, disturbed_ns: int, lately_ns: int) -> int:
+def _longest_wait_ns(requests: Requests, disturbed_ns: int, lately_ns: int) -> int:
     """The longest wait without faults or at the end of the run, where consumers may be working through a backlog."""
-    counts = own.answered & ((own.ended_ns <= disturbed_ns) | (own.ended_ns >= lately_ns))
-    return int((own.ended_ns - own.due_ns)[counts].max(initial=0))
+    is_counted = requests.answered & ((requests.ended_ns <= disturbed_ns) | (requests.ended_ns >= lately_ns))
+    return int((requests.ended_ns - requests.due_ns)[is_counted].max(initial=0))
 
 
 class _Rows:
     """Collects the rows of `Requests`. In a very long run, messages that were sent and got together share one."""
 
     def __init__(self, run: Recording) -> None:
-        self._run, self._step_ns = run, resolution_ns(run)
-        self._rows: dict[Group, dict[tuple[int, int, bool], list[int]]] = defaultdict(dict)  # due, ended, size, got
+        self._run = run
+        self._step_ns = resolution_ns(run)
+        # A row is a list of `due_ns`, `ended_ns`, its number of messages, and whether a consumer got them.
+        self._rows: dict[Group, dict[tuple[int, int, bool], list[int]]] = defaultdict(dict)
 
     def group(self, send: Operation) -> Group:
         return Group(self._run.topology.regions[send.node], send.workload, DELIVERY)
@@ -129,17 +151,22 @@ class _Rows:
     def add(self, send: Operation, *, got_ns: int | None) -> None:
         if send.invoke_ns >= self._run.asked_until_ns:
             return
-        due_ns, is_got = send.invoke_ns // self._step_ns * self._step_ns, got_ns is not None
+        due_ns = send.invoke_ns // self._step_ns * self._step_ns
+        is_got = got_ns is not None
         wait_ns = (self._run.end_ns if got_ns is None else got_ns) - send.invoke_ns
-        alike = wait_ns if self._step_ns == 1 else int(math.log2(max(1, wait_ns)) * WAITS_PER_DOUBLING)
-        self._rows[self.group(send)].setdefault((due_ns, alike, is_got), [due_ns, due_ns + wait_ns, 0, is_got])[2] += 1
+        wait_class = wait_ns if self._step_ns == 1 else int(math.log2(max(1, wait_ns)) * WAITS_PER_DOUBLING)
+        rows = self._rows[self.group(send)]
+        row = rows.setdefault((due_ns, wait_class, is_got), [due_ns, due_ns + wait_ns, 0, is_got])
+        row[2] += 1  # its number of messages
 
     def requests(self) -> Iterator[tuple[Group, Requests]]:
         """Each group's rows, all of which count as served."""
         for group in sorted(self._rows):
             due_ns, ended_ns, counts, got = np.array(sorted(self._rows[group].values()), np.int64).T
-            sizes, answered = counts.astype(np.int32), got > 0
+            sizes = counts.astype(np.int32)
+            answered = got > 0
             outcomes = np.where(answered, OK, UNKNOWN).astype(np.int8)
-            errors = np.array([NEVER_DELIVERED, ""], object)[got]
+            errors = np.full(len(sizes), "", object)
+            errors[~answered] = NEVER_DELIVERED
             served = np.ones_like(answered)
             yield group, Requests(due_ns, ended_ns, sizes, answered, served, np.zeros_like(sizes), outcomes, errors)

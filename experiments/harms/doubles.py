@@ -9,6 +9,7 @@ from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.store import Summary
 from splitbrain.experiments.store.harms import Harm
 
+# By the name of each metric that counts doubles, what it counts. A metric's `harm` is a kind and an item.
 _ITEMS = {name: metric.harm[1] for name, metric in METRICS.items() if metric.harm and metric.harm[0] == "doubled"}
 
 

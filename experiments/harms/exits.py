@@ -1,9 +1,10 @@
 """Each exit of a real server that nobody killed or stopped, whether or not `restart` or a fault excuses it.
 
-A common reason is beside it: a loss of power has dropped files of the server's first start.
+This module also finds a common reason for such exits: a loss of power has dropped files of the server's first start.
 """
 
 from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -18,13 +19,24 @@ from splitbrain.experiments.recording.restarted_exits import restarted_exits
 from splitbrain.experiments.store.harms import NO_ROW, Exit, FirstStartLoss
 
 
+class _ExitKey(NamedTuple):
+    """What the exits that are counted together have in common."""
+
+    node: NodeId
+    is_before_run: bool
+    has_restart: bool
+    fault: str
+    row: int
+    status: int
+
+
 def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[Exit]:
-    """One for each server, status and step that it followed. Those before the run are counted apart.
+    """An `Exit` for each server, status and step that it followed. Those before the run are counted apart.
 
     Args:
         step_at: the `fault` and the `row` at a time in ns.
     """
-    alike: dict[tuple[NodeId, bool, bool, str, int, int], list[Exit]] = {}
+    alike: dict[_ExitKey, list[Exit]] = {}
     draining: set[NodeId] = set()
     restarted = {(seen.node, seen.time_ns) for server in restarted_exits(run).values() for seen in server.exits}
     for seen in of_kinds(run.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
@@ -47,14 +59,14 @@ def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Itera
                     row=row,
                     has_restart=(seen.node, seen.time_ns) in restarted,
                 )
-                key = seen.node, ended.is_before_run, ended.has_restart, fault, row, status
+                key = _ExitKey(seen.node, ended.is_before_run, ended.has_restart, fault, row, status)
                 alike.setdefault(key, []).append(ended)
-    for key in sorted(alike, key=lambda key: key[0]):
+    for key in sorted(alike, key=lambda key: key.node):
         yield replace(alike[key][0], count=len(alike[key]))
 
 
 def first_start_losses(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[FirstStartLoss]:
-    """Each in the row of its loss of power. `step_at` is as for `exits_of`."""
+    """Each loss of the files of a first start, in the row of its loss of power. `step_at` is as for `exits_of`."""
     for seen in of_kinds(run.events, FirstFilesLost):
         assert isinstance(seen.event, FirstFilesLost)
         _, row = step_at(power_cut_ns(run, seen.node, seen.time_ns))

@@ -1,4 +1,4 @@
-"""What the search for harms finds, before it is joined and measured."""
+"""A *fragment* is what the search finds: some users and a time of harm. Joined and measured, it becomes a `Harm`."""
 
 from typing import NamedTuple
 
@@ -14,11 +14,11 @@ class Fragment(NamedTuple):
     criterion: Criterion
     users: UserSet
     spans: tuple[Span, ...]
-    harmed: Indexes  # the rows of its requests
+    harmed: Indexes  # its harmed requests, as indexes into `Evidence.rows`
     felt_ns: int  # when users first noticed it; a request can be due before the fault that harms it
-    usual_share: float = 0.0
-    is_total: bool = False  # this and the next are as in `Harm`
-    row: int = NO_ROW
+    usual_share: float = 0.0  # of these users' requests, those that meet the criterion without faults
+    is_total: bool = False  # these users got no answer at all in its spans
+    row: int = NO_ROW  # the row of the table in which it began; see `attribution.py`
     begins_with_heal: bool = False  # the heal of its row began it, during the turn of another
 
     @property
@@ -36,6 +36,9 @@ class Fragment(NamedTuple):
         return self.is_total and not len(self.harmed)
 
     def excludes(self, criterion: Criterion, users: UserSet) -> bool:
-        """Whether no such harm can share its time. A total outage includes the stall that ends it."""
+        """Whether a harm of this criterion and these users can't share the fragment's time, since it is the same harm.
+
+        A total outage excludes slowness too: it includes the slow answers that end it.
+        """
         is_alike = criterion.slot == self.slot or (self.is_total and criterion.slot == "slow")
         return is_alike and not users.isdisjoint(self.users)

@@ -28,15 +28,15 @@ class JudgedRun(NamedTuple):
     plan: Plan
     recording: Recording
     metrics: Metrics
-    has_failed_check: bool  # one that names a lost write
+    has_failed_check: bool  # whether a check has failed because of a lost write
 
 
 class Item(NamedTuple):
     """Something that can be lost."""
 
     name: str
-    models: tuple[str, ...]  # of the workloads that write it
-    missing: Callable[[JudgedRun], Iterable["Missing"]]
+    models: tuple[str, ...]  # the models of the workloads that write it
+    missing: Callable[[JudgedRun], Iterable["Missing"]]  # finds each missing one, as its write and its fate
     proof: str = ""  # a metric that counts acknowledged ones which are gone, also without a final phase
 
     def is_written_in(self, run: Recording) -> bool:
@@ -50,9 +50,11 @@ def _last_reads(run: Recording) -> "LastReads":
 
 
 def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
+    """The writes that the servers' own record shows as lost, and then any others that the last reads lack."""
     plan, run, metrics, _ = judged
     recorded = {}
-    if metrics.get("confirmed_lost") and not (run.final and metrics.get("writes_lost_is_bound") == 0):
+    do_final_reads_show_all = run.final and metrics.get("writes_lost_is_bound") == 0
+    if metrics.get("confirmed_lost") and not do_final_reads_show_all:
         from splitbrain.experiments.harms.promotions import lost_in_promotions
 
         recorded = {(write.process, write.invoke_ns): write for write in lost_in_promotions(plan, run)}
@@ -64,17 +66,20 @@ def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
 
 def _of_registers_and_sets(judged: JudgedRun) -> Iterator["Missing"]:
     run = judged.recording
-    found = stale_reads(run)
-    if found and (found.missed_finally or (found.missed_last and judged.has_failed_check)):
-        for history in histories_by_store(run):
-            for write, fate in _last_reads(run).of_registers_and_sets(history):
-                is_proven = fate == "unproven" and judged.has_failed_check and write.function in ADDS
-                yield write, "lost" if is_proven else fate
+    stale = stale_reads(run)
+    may_have_losses = stale and (stale.missed_finally or (stale.missed_last and judged.has_failed_check))
+    if not may_have_losses:
+        return
+    for history in histories_by_store(run):
+        for write, fate in _last_reads(run).of_registers_and_sets(history):
+            is_proven = fate == "unproven" and judged.has_failed_check and write.function in ADDS
+            yield write, "lost" if is_proven else fate
 
 
 def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
+    """The missing puts of `siblings`. In a store that keeps the last write, one may only have been overwritten."""
     plan, run, metrics, has_failed_check = judged
-    if "siblings" not in run.models.values() or not any(found.lost for _, found in judged_stores(Sample(run, ()))):
+    if "siblings" not in run.models.values() or not any(store.lost for _, store in judged_stores(Sample(run, ()))):
         return
     from splitbrain.experiments.checkers.final_state.missed_replicas import servers_without_overlap
     from splitbrain.experiments.harms.last_write_wins import WriteOrder
@@ -96,7 +101,7 @@ def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
 
 
 def missing_of_keys(run: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
-    """For workloads whose reads each return one key whole."""
+    """The missing writes of a model's workloads, each of whose reads returns one key whole."""
     reads = _last_reads(run)
     for system in Sample(run, run.history).systems:
         for _, placed in by_key(_of_model(system.recording, model)):
@@ -104,7 +109,7 @@ def missing_of_keys(run: Recording, model: str, lacked: "Lacked") -> Iterator["M
 
 
 def _of_services(run: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
-    """For workloads whose reads return all that was written through their service."""
+    """The missing writes of a model's workloads, whose reads return all that was written through their service."""
     topology, reads = run.topology, _last_reads(run)
     for service in dict.fromkeys(topology.asked):
         clients = [node for node in topology.clients if topology.service_of(node) == service]
@@ -112,15 +117,25 @@ def _of_services(run: Recording, model: str, lacked: "Lacked") -> Iterator["Miss
 
 
 def _missing_messages(judged: JudgedRun) -> Iterator["Missing"]:
-    return _of_services(judged.recording, "messages", lambda writes, read: _not_among(read.result, writes, read))
+    def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+        return _not_among(read.result, writes, read)
+
+    return _of_services(judged.recording, "messages", lacked)
 
 
 def _missing_orders(judged: JudgedRun) -> Iterator["Missing"]:
-    missing = _of_services(judged.recording, "orders", lambda writes, read: _not_among(_result(read)[0], writes, read))
-    return ((write, "lost" if fate == "unproven" and judged.has_failed_check else fate) for write, fate in missing)
+    def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+        orders = _result(read)[0]  # the result is the orders, and then their events
+        return _not_among(orders, writes, read)
+
+    for write, fate in _of_services(judged.recording, "orders", lacked):
+        is_proven = fate == "unproven" and judged.has_failed_check
+        yield write, "lost" if is_proven else fate
 
 
 def _missing_events(judged: JudgedRun) -> Iterator["Missing"]:
+    """The orders that were kept, but whose events are missing."""
+
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         orders, events = map(set, _result(read))
         return (write for write in _not_among(events, writes, read) if write.value in orders)
@@ -133,10 +148,12 @@ def _of_model(run: Recording, model: str) -> Sequence[Operation]:
 
 
 def _result(read: Operation) -> Any:
+    """A read's result, of whatever shape its workload gives it."""
     return read.result
 
 
 def _not_among(values: Any, writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    """The writes that were acknowledged before a read began, and whose values are not among `values`."""
     shown = set(values)
     due = (write for write in writes if write.outcome == "ok" and (write.return_ns or 0) < read.invoke_ns)
     return (write for write in due if write.value not in shown)

@@ -30,8 +30,10 @@ class WriteOrder:
             return ENDLESS_NS if write.return_ns is None else write.return_ns + clock_bound_ns
 
         self._written_ns = {value_of(put): end_ns(put) for put in puts}
+        # Entry n of `_deleted_ns` is the latest end among the first n deletes to begin.
         self._delete_begins_ns = [delete.invoke_ns for delete in deletes]
         self._deleted_ns = list(accumulate(map(end_ns, deletes), max, initial=-1))
+        # Entry n of `_latest_begins_ns` is the latest beginning among the first n puts to end.
         puts.sort(key=end_ns)
         self._put_ends_ns = list(map(end_ns, puts))
         self._latest_begins_ns = list(accumulate((put.invoke_ns for put in puts), max, initial=-1))
@@ -40,11 +42,13 @@ class WriteOrder:
         """The latest time at which a read's result can have been written; -1 for that of a new key."""
         if shown := shown_by(read):
             return max(self._written_ns.get(value, -1) for value in shown)
-        return self._deleted_ns[bisect_right(self._delete_begins_ns, read.return_ns or 0)]
+        deletes_begun = bisect_right(self._delete_begins_ns, read.return_ns or 0)
+        return self._deleted_ns[deletes_begun]
 
     def is_stale(self, read: Operation) -> bool:
         """Whether a put began after a read's result was written, and was acknowledged before the read began."""
-        return self._latest_begins_ns[bisect_left(self._put_ends_ns, read.invoke_ns)] > self.written_ns(read)
+        puts_ended = bisect_left(self._put_ends_ns, read.invoke_ns)
+        return self._latest_begins_ns[puts_ended] > self.written_ns(read)
 
 
 def table_by_last_writes(run: Recording, workloads: Sequence[str]) -> Table:
@@ -60,6 +64,8 @@ def _still_stale(run: Recording, workloads: Sequence[str], gets: Iterable[Operat
             doubtful[get.key].append(get)
         else:
             yield get
-    for key, placed in by_key(of_workloads(run.history, workloads)) if doubtful else ():
+    if not doubtful:
+        return
+    for key, placed in by_key(of_workloads(run.history, workloads)):
         order = WriteOrder((operation for _, operation in placed), run.clock_bound_ns)
         yield from filter(order.is_stale, doubtful[key])

@@ -17,22 +17,27 @@ from splitbrain.experiments.recording.span import Span
 
 WORSE = 1.25  # the factor by which a share or a latency must grow, or a throughput fall
 UPPER_QUARTILE = 75
-DEVIATIONS = 2.5  # standard ones, beyond which a count is no chance
-ENOUGH = 10  # harmed requests, to show a level
-LEAST_NS = 2_000_000_000  # over which the level of fewer is measured
+DEVIATIONS = 2.5  # a count that is off by so many standard deviations is no chance
+ENOUGH = 10  # so many harmed requests show the level of a harm
+LEAST_NS = 2_000_000_000  # with fewer, the level is measured over at least this time
 
 
 class EarlierLevel:
-    """How a fragment's users fared under some earlier fragments. `marked` is by the later one's criterion."""
+    """The level of harm that a fragment's users had under some earlier fragments.
+
+    `marked` has the run's requests that meet the criterion of `fragment`.
+    """
 
     def __init__(self, run: Evidence, marked: Marked, fragment: Fragment, earlier: Sequence[Fragment]) -> None:
-        self._requests, self._marked, self._fragment = run.rows, marked, fragment
+        self._requests = run.rows
+        self._marked = marked
+        self._fragment = fragment
         self._is_closed = run.facts.is_closed(fragment.users)
         self._time = self._settled_time(earlier)
         self._before = run.rows.of(fragment.users, self._time)
 
     def may_leave(self, gaps: Sequence[Span]) -> bool:
-        """Whether a harm of this level may well spare all requests of some times."""
+        """Whether a harm of this level may leave such gaps, with no harmed request in them, by chance."""
         unharmed = sum(self._marked.tally(self._requests.of(self._fragment.users, gap)).judged for gap in gaps)
         return is_gap_by_chance(self._marked.tally(self._before), int(unharmed))
 
@@ -48,7 +53,10 @@ class EarlierLevel:
         return [span for span in union(times) if length_ns([span]) >= GAP_NS or span.begin_ns < first_second_ns]
 
     def _settled_time(self, earlier: Sequence[Fragment]) -> Span:
-        """The later half of the harm, if that has enough requests: it may have begun with a failover."""
+        """The time over which the level is measured.
+
+        It is the later half of the earlier harm if that has enough requests, since a harm may begin with a failover.
+        """
         partial = [other for other in earlier if not other.is_total] or earlier
         begin_ns = min(other.span.begin_ns for other in partial)
         end_ns = min(self._fragment.span.begin_ns, max(other.span.end_ns for other in partial))
@@ -60,12 +68,15 @@ class EarlierLevel:
     def _slower(self) -> Marked:
         """The answers that took clearly longer than most slow ones did before."""
         slow, waits_ns = self._marked.harmed, self._requests.waits_ns
-        limit_ns = WORSE * np.percentile(waits_ns[self._before[slow[self._before] > 0]], UPPER_QUARTILE)
-        return Marked(slow * (waits_ns > limit_ns), self._marked.judged)
+        slow_before = self._before[slow[self._before] > 0]
+        limit_ns = WORSE * np.percentile(waits_ns[slow_before], UPPER_QUARTILE)
+        return Marked(np.where(waits_ns > limit_ns, slow, 0), self._marked.judged)
 
     def _times_with_fewer_answers(self, throughput: Throughput) -> list[Span]:
+        """When a closed loop's throughput is clearly lower than before."""
         users = self._fragment.users
-        before_ops_s, before_s = throughput.ops_s(users, [self._time]), length_ns([self._time]) / 1e9
+        before_ops_s = throughput.ops_s(users, [self._time])
+        before_s = length_ns([self._time]) / 1e9
         if not before_ops_s:
             return []
 
@@ -75,15 +86,20 @@ class EarlierLevel:
         def is_beyond_chance(span: Span) -> bool:
             """By a test of two Poisson rates: at one rate, each answer is in either time by that time's length."""
             span_s = length_ns([span]) / 1e9
-            expected, seen = before_ops_s * before_s, throughput.ops_s(users, [span]) * span_s
-            share = before_s / (before_s + span_s)
-            return expected - share * (expected + seen) >= DEVIATIONS * sqrt((expected + seen) * share * (1 - share))
+            answers_before = before_ops_s * before_s
+            all_answers = answers_before + throughput.ops_s(users, [span]) * span_s
+            share_before = before_s / (before_s + span_s)
+            deviation = sqrt(all_answers * share_before * (1 - share_before))
+            return answers_before - share_before * all_answers >= DEVIATIONS * deviation
 
-        parts = windows(self._fragment.span, max(GAP_NS, LEAST_ANSWERS * 1e9 / before_ops_s))
-        return list(filter(is_beyond_chance, union(filter(is_lower, parts))))
+        window_ns = max(GAP_NS, LEAST_ANSWERS * 1e9 / before_ops_s)
+        lower_times = union(window for window in windows(self._fragment.span, window_ns) if is_lower(window))
+        return [span for span in lower_times if is_beyond_chance(span)]
 
     def _times_with_more(self, marked: Marked) -> list[Span]:
-        level, span = marked.tally(self._before), self._fragment.span
+        """When a clearly larger share of the requests is marked than before."""
+        level = marked.tally(self._before)
+        span = self._fragment.span
         due = self._requests.of(self._fragment.users, span)
         expected = np.full(len(due), np.clip(level.share, RAREST, 1 - RAREST))
         series = MarkedRows(self._requests.due_ns[due], marked.harmed[due], marked.judged[due], expected)

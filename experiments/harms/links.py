@@ -18,7 +18,7 @@ from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.recording.span import Span
 
-SILENT_LOSS = 0.95  # share of the messages
+SILENT_LOSS = 0.95  # a link that loses this share of its messages counts as cut
 LEAST_FLAP_NS = 200 * MS  # a link that flaps faster only loses half of its messages
 
 
@@ -35,7 +35,8 @@ def cuts_of(plan: Plan, run: Recording) -> Iterator[tuple[Span, Cut]]:
     """The links that delivered hardly any message in time."""
     for span, trouble in _troubles(plan, run):
         cut = _ends(trouble, run.topology)
-        if not all(cut):
+        sources, targets = cut
+        if not sources or not targets:
             continue
         if trouble.loss >= SILENT_LOSS:
             yield span, cut
@@ -53,6 +54,7 @@ def lossy_links(plan: Plan, run: Recording) -> Iterator[LossyLinks]:
 
 
 def _ends(trouble: LinkTrouble, topology: Topology) -> Cut:
+    """The sources and the targets of the troubled links, without the clients if faults spare them."""
     spared = topology.clients if topology.spares_clients else ()
     return frozenset(trouble.sources).difference(spared), frozenset(trouble.targets).difference(spared)
 
@@ -60,24 +62,30 @@ def _ends(trouble: LinkTrouble, topology: Topology) -> Cut:
 def _down_periods(span: Span, flap_ns: int) -> Iterator[Span]:
     """A flapping link is down in every second period, counted from the start of the run."""
     for begin_ns in range(span.begin_ns - span.begin_ns % flap_ns, span.end_ns, flap_ns):
-        if begin_ns // flap_ns % 2:
+        if (begin_ns // flap_ns) % 2 == 1:
             yield Span(max(span.begin_ns, begin_ns), min(span.end_ns, begin_ns + flap_ns))
 
 
 def _cuts_by_delay(plan: Plan, run: Recording, span: Span, trouble: LinkTrouble) -> Iterator[tuple[Span, Cut]]:
     """A delay silences a link if it outlasts its fault, or the timeouts at both ends."""
-    timeouts_ns, latency = _timeouts_ns(plan, run), plan.cluster.latency
+    timeouts_ns = _timeouts_ns(plan, run)
+    latency = plan.cluster.latency
     may_overtake = isinstance(latency, Profile) and bool(latency.distribution or latency.one_way)
     queued_ns = 0 if may_overtake else trouble.queued_ns
-    by_timeout = [
-        [(timeout_ns, frozenset(nodes)) for timeout_ns, nodes in groupby(sorted(end), timeouts_ns.__getitem__)]
-        for end in _ends(trouble, run.topology)
-    ]
-    for (source_timeout_ns, sources), (target_timeout_ns, targets) in product(*by_timeout):
-        patience_ns = min(span.end_ns - span.begin_ns, max(source_timeout_ns, target_timeout_ns) or run.end_ns)
+    all_sources, all_targets = _ends(trouble, run.topology)
+    pairs = product(_by_timeout(all_sources, timeouts_ns), _by_timeout(all_targets, timeouts_ns))
+    for (source_timeout_ns, sources), (target_timeout_ns, targets) in pairs:
+        timeout_ns = max(source_timeout_ns, target_timeout_ns) or run.end_ns
+        patience_ns = min(span.end_ns - span.begin_ns, timeout_ns)
         if trouble.delay_ns >= patience_ns:
             # After the heal, new messages still wait behind the delayed ones.
             yield Span(span.begin_ns, span.end_ns + max(0, queued_ns - patience_ns)), (sources, targets)
+
+
+def _by_timeout(nodes: Nodes, timeouts_ns: list[int]) -> list[tuple[int, Nodes]]:
+    """Some nodes in sets of neighbours that have the same timeout, each after that timeout in ns."""
+    neighbours = groupby(sorted(nodes), key=lambda node: timeouts_ns[node])
+    return [(timeout_ns, frozenset(alike)) for timeout_ns, alike in neighbours]
 
 
 def _timeouts_ns(plan: Plan, run: Recording) -> list[int]:
@@ -94,6 +102,7 @@ def _timeouts_ns(plan: Plan, run: Recording) -> list[int]:
 
 
 def _troubles(plan: Plan, run: Recording) -> Iterator[tuple[Span, LinkTrouble]]:
+    """What each fault did to links, and when."""
     for fault in run.faults:
         whole = Span(fault.injected_ns, run.fault_end_ns(fault))
         for trouble in fault.troubles or troubles_of(_planned_rules(plan, fault, run.topology), *whole):
@@ -105,11 +114,13 @@ def _troubles(plan: Plan, run: Recording) -> Iterator[tuple[Span, LinkTrouble]]:
 def _planned_rules(plan: Plan, fault: FaultRecord, topology: Topology) -> list[LinkRule]:
     """The rules of a built-in fault whose heal did not record them, as in the runs of earlier releases."""
     if fault.traits.splits_network or fault.traits.mutes_nodes:
-        return [LinkRule(sources=tuple(a), targets=tuple(b), drop=True) for a, b in _cut_links(fault, topology)]
+        links = _cut_links(fault, topology)
+        return [LinkRule(sources=tuple(sources), targets=tuple(targets), drop=True) for sources, targets in links]
     if not fault.links or fault.fault not in FAULTS:
         return []
     steps = [step for step in every_step(plan.chaos) if step.fault == fault.fault and fault.key in ("", step.key)]
-    if len(steps) == 1 and isinstance(planned := fault_of(steps[0]), LinkFault):
+    planned = fault_of(steps[0]) if len(steps) == 1 else None
+    if isinstance(planned, LinkFault):
         return [planned.rule(sources, targets) for sources, targets in fault.links]
     return []
 
@@ -119,8 +130,11 @@ def _cut_links(fault: FaultRecord, topology: Topology) -> Iterable[tuple[Iterabl
     if fault.links is not None:
         return fault.links
     everyone = range(len(topology.regions))
-    if sides := fault.sides:
-        return combinations(([node for node in everyone if topology.name(node) in side] for side in sides.groups), 2)
+    if fault.sides:
+        sides = []
+        for names in fault.sides.groups:
+            sides.append([node for node in everyone if topology.name(node) in names])
+        return combinations(sides, 2)
     if fault.traits.mutes_nodes:
         return [(fault.nodes, everyone)]
     others = set(everyone).difference(fault.nodes)

@@ -16,12 +16,12 @@ from splitbrain.experiments.store.harms import TOO_FEW_REPLICAS
 from splitbrain.experiments.users.requests import Requests
 
 TIMEOUTS = ("timed-out", "read-timed-out", *TOO_FEW_REPLICAS)  # of a client, a coordinator or a failure detector
-MOST_MESSAGES = 10  # of one request, of which none may be lost
-DEVIATIONS = 3  # by which chance may raise a count
+MOST_MESSAGES = 10  # a request is taken to need at most so many messages, and to time out if any is lost
+DEVIATIONS = 3  # chance may raise a count by so many standard deviations
 
 
 def unrepaired_losses(plan: Plan, run: Recording) -> list[LossyLinks]:
-    """Empty if TCP repairs them: the model's, or that of real servers."""
+    """The run's lossy links; none if TCP sends the lost messages again, in the model or between real servers."""
     if plan.cluster.transport == "tcp" or kind_of(plan).has_containers:
         return []
     return list(lossy_links(plan, run))
@@ -33,8 +33,12 @@ def lossy_spans(run: Recording, losses: Sequence[LossyLinks], nodes: Nodes, requ
     changes_ns = {at_ns for links in on_path for at_ns in links.span}
     changes_ns |= {at_ns for fault in run.faults for at_ns in (fault.injected_ns, run.fault_end_ns(fault))}
     for span in map(Span._make, pairwise(sorted(changes_ns))):
-        if share := max((links.share for links in on_path if links.span.cut(*span)), default=0):
-            due = requests.due_in(span)
-            explained = due.sizes.sum() * (1 - (1 - share) ** MOST_MESSAGES)
-            if due.sizes[np.isin(due.errors, TIMEOUTS)].sum() <= explained + DEVIATIONS * sqrt(explained) + 1:
-                yield span
+        lost_share = max((links.share for links in on_path if links.span.cut(*span)), default=0)
+        if not lost_share:
+            continue
+        due = requests.due_in(span)
+        chance_of_any_loss = 1 - (1 - lost_share) ** MOST_MESSAGES
+        expected_timeouts = due.sizes.sum() * chance_of_any_loss
+        timeouts = due.sizes[np.isin(due.errors, TIMEOUTS)].sum()
+        if timeouts <= expected_timeouts + DEVIATIONS * sqrt(expected_timeouts) + 1:
+            yield span

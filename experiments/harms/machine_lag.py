@@ -1,7 +1,8 @@
-"""The one rule for the machine's lag: it explains what it can account for half of.
+"""Keeps a busy machine from being taken for a harm of the system under test.
 
-`request_lag.py` has given each request its lag. This file applies the rule to harms, and `compare/machine_lag.py` to
-the changes between two sides.
+*Lag* is the time for which the machine kept a run's hosts waiting. It explains a wait, a harm or a change if it can
+account for half of it. `request_lag.py` has given each request its lag. This file applies the rule to harms, and
+`compare/machine_lag.py` to the changes between two sides.
 """
 
 from collections.abc import Iterator
@@ -35,7 +36,8 @@ def is_due_to_lag(run: Evidence, baseline: Baseline, fragment: Fragment) -> bool
     harmed = run.rows.where(fragment.harmed)
     excess_ns = harmed.waits_ns
     if fragment.slot == "slow":
-        excess_ns = excess_ns - np.nan_to_num(baseline.waits.median_ns, posinf=0).astype(np.int64)[harmed.users]
+        usual_waits_ns = np.nan_to_num(baseline.waits.median_ns, posinf=0).astype(np.int64)
+        excess_ns = excess_ns - usual_waits_ns[harmed.users]
     return _are_most(harmed, (harmed.lag_ns > 0) & (harmed.lag_ns >= EXPLAINS * excess_ns))
 
 
@@ -60,13 +62,17 @@ def _late_seconds(run: Evidence) -> Iterator[LateTime]:
     edges_ns = [*range(facts.span.begin_ns, facts.span.end_ns, SECOND), facts.span.end_ns]
     for second in map(Span._make, pairwise(edges_ns)):
         due = rows.where(slice(*rows.due_ns.searchsorted(second)))
-        if due.sizes.sum() >= LEAST_REQUESTS and _are_most(due, _is_mostly_lag(due) & (due.lag_ns >= LATE_NS)):
+        if due.sizes.sum() < LEAST_REQUESTS:
+            continue
+        is_late = _is_mostly_lag(due) & (due.lag_ns >= LATE_NS)
+        if _are_most(due, is_late):
             yield _late_time(facts, second, felt_ns=(second.begin_ns + second.end_ns) // 2)
 
 
 def without_lag(run: Evidence) -> Evidence:
     """The best that users could have seen on an idle machine. A request that lag explains is answered in time."""
-    rows, is_explained = run.rows, _is_mostly_lag(run.rows)
+    rows = run.rows
+    is_explained = _is_mostly_lag(rows)
     on_time = rows._replace(
         ended_ns=rows.ended_ns - rows.lag_ns,
         answered=np.where(is_explained, rows.sizes, rows.answered),
@@ -85,10 +91,10 @@ def _lag_factors(run: Evidence) -> dict[str, float]:
     if not answers.lag_ns.any():
         return {}
     waits_ns = np.repeat(answers.waits_ns, answers.sizes).clip(1)
-    own_waits_ns = np.repeat(answers.waits_ns - answers.lag_ns, answers.sizes).clip(1)
-    factors = {"latency_mean_ms": float(waits_ns.mean() / own_waits_ns.mean())}
+    waits_without_lag_ns = np.repeat(answers.waits_ns - answers.lag_ns, answers.sizes).clip(1)
+    factors = {"latency_mean_ms": float(waits_ns.mean() / waits_without_lag_ns.mean())}
     for name, quantile in LATENCY_QUANTILES.items():
-        factors[name] = float(np.quantile(waits_ns, quantile) / np.quantile(own_waits_ns, quantile))
+        factors[name] = float(np.quantile(waits_ns, quantile) / np.quantile(waits_without_lag_ns, quantile))
     answered_at_best = np.where(_is_mostly_lag(requests), requests.sizes, requests.answered).sum()
     factors["availability"] = float(requests.answered.sum() / answered_at_best)
     if facts.closed_loops:

@@ -20,14 +20,17 @@ def markdown_lines(table: HarmTable, heads: Sequence[str] = ()) -> Iterator[str]
     yield _row(("", *(heads or table.designs)))
     yield _row(["---"] * (1 + len(table.designs)))
     for row in table.all_rows:
-        yield _row((row.heading, *("; ".join(map(notes.marked, cell.statements)) for cell in row.cells)))
+        cells = ["; ".join(map(notes.marked, cell.statements)) for cell in row.cells]
+        yield _row((row.heading, *cells))
     yield from paragraphs((table.summary, *notes.texts))
 
 
 def paragraphs(texts: Iterable[str]) -> Iterator[str]:
     """Each text that is not empty, after an empty line."""
-    for text in filter(None, texts):
-        yield from ("", escaped(text))
+    for text in texts:
+        if text:
+            yield ""
+            yield escaped(text)
 
 
 def escaped(text: str) -> str:

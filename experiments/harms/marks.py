@@ -1,4 +1,4 @@
-"""The characters of a strip in a terminal, one for each step of time. Harm is height."""
+"""The *marks* of a strip in a terminal: a character for each step of time, higher for more harm, as in `··█▄~··`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,12 @@ from splitbrain.experiments.store.harms import Impact
 if TYPE_CHECKING:  # it imports numpy
     from splitbrain.experiments.harms.series import ClassCounts
 
-IDLE, FINE, STALE, SLOW, MOSTLY_STALE, SOMETIMES = " ·s~S▒"
+IDLE = " "  # no request was due
+FINE = "·"
+STALE = "s"
+SLOW = "~"
+MOSTLY_STALE = "S"
+SOMETIMES = "▒"
 HEAL = "|"  # between two steps
 HEIGHTS = "▁▂▃▄▅▆▇█"
 ORDER = IDLE + FINE + STALE + SLOW + MOSTLY_STALE + SOMETIMES + HEIGHTS  # the mildest first
@@ -36,26 +41,44 @@ def marks_of(series: ClassCounts, impact: Impact, groups: Iterable[int] | None =
     from splitbrain.experiments.harms.shares import shares_of  # lazy: it imports numpy
 
     users = series.facts.users
-    loops: dict[bool, list[int]] = {}
-    for group in range(len(users)) if groups is None else groups:
-        loops.setdefault(series.facts.is_closed(frozenset([group])), []).append(group)
-    reads = {user.function for user, stale in zip(users, series.due.stale, strict=True) if stale.any()}
-    marks, meanings = [IDLE] * series.answers.shape[1], set()
-    for loop in loops.values():
-        shares = shares_of(series, impact, loop)
-        of_reads = shares_of(series, impact, [group for group in loop if users[group].function in reads])
+    if groups is None:
+        groups = range(len(users))
+    # Open and closed loops measure their harm differently. Each step gets the worse of their two marks.
+    groups_by_loop: dict[bool, list[int]] = {}
+    for group in groups:
+        groups_by_loop.setdefault(series.facts.is_closed(frozenset([group])), []).append(group)
+    read_functions = {user.function for user, stale in zip(users, series.due.stale, strict=True) if stale.any()}
+    marks = [IDLE] * series.answers.shape[1]
+    meanings = set()
+    for loop_groups in groups_by_loop.values():
+        shares = shares_of(series, impact, loop_groups)
+        readers = [group for group in loop_groups if users[group].function in read_functions]
+        read_shares = shares_of(series, impact, readers)
         failed = shares.failed + shares.refused
         heights = failed if shares.lost_throughput is None else shares.lost_throughput
         for step in shares.has_requests.nonzero()[0].tolist():
             if failed[step] or heights[step]:
-                mark = HEIGHTS[max(0, ceil(min(heights[step], 1) * len(HEIGHTS)) - 1)]
+                mark = _height_mark(heights[step])
                 meanings.add(FAILED if shares.lost_throughput is None else LOST_THROUGHPUT)
-            elif shares.slow[step] > shares.stale[step]:
-                mark = SLOW
             else:
-                mark = MOSTLY_STALE if 2 * of_reads.stale[step] > 1 else STALE if shares.stale[step] else FINE
+                mark = _mild_mark(shares.slow[step], shares.stale[step], read_shares.stale[step])
             marks[step] = max(marks[step], mark, key=ORDER.index)
     return "".join(marks), meanings
+
+
+def _height_mark(share: float) -> str:
+    """The lowest bar that is as high as a share."""
+    eighths = ceil(min(share, 1) * len(HEIGHTS))
+    return HEIGHTS[max(0, eighths - 1)]
+
+
+def _mild_mark(slow_share: float, stale_share: float, stale_share_of_reads: float) -> str:
+    """The mark of a step in which no request failed."""
+    if slow_share > stale_share:
+        return SLOW
+    if stale_share_of_reads > 0.5:
+        return MOSTLY_STALE
+    return STALE if stale_share else FINE
 
 
 def median_marks(strips: Sequence[str]) -> str:
@@ -64,22 +87,28 @@ def median_marks(strips: Sequence[str]) -> str:
     def median(marks: Sequence[str]) -> str:
         ranked = sorted((mark for mark in marks if mark != IDLE), key=ORDER.index) or [IDLE]
         middle, worst = ranked[len(ranked) // 2], ranked[-1]
-        return SOMETIMES if middle == FINE != worst or (worst in HEIGHTS and middle not in HEIGHTS) else middle
+        hides_harm = middle == FINE and worst != FINE
+        hides_failures = middle not in HEIGHTS and worst in HEIGHTS
+        return SOMETIMES if hides_harm or hides_failures else middle
 
     return "".join(map(median, zip(*strips, strict=True)))
 
 
 def keys_of(marks: str, meanings: Iterable[str]) -> list[str]:
     """The entries of a legend for the marks that occur. Each is some marks, a space, and their meaning."""
-    heights = [f"▁▄█ {', or '.join(sorted(meanings))}"] * any(mark in marks for mark in HEIGHTS)
-    return [*heights, *(f"{mark} {text}" for mark, text in KEYS.items() if mark in marks)]
+    entries = []
+    if any(mark in marks for mark in HEIGHTS):
+        entries.append("▁▄█ " + ", or ".join(sorted(meanings)))
+    entries += [f"{mark} {text}" for mark, text in KEYS.items() if mark in marks]
+    return entries
 
 
 def legend_lines(entries: Iterable[str], width: int) -> list[Text]:
     lines: list[Text] = []
     for entry in entries:
         key, _, meaning = entry.partition(" ")
-        text = coloured(key).append(f" {meaning}", "dim") if set(key) <= set(ORDER) else Text.assemble((entry, "dim"))
+        begins_with_marks = set(key) <= set(ORDER)
+        text = coloured(key).append(f" {meaning}", "dim") if begins_with_marks else Text.assemble((entry, "dim"))
         if lines and lines[-1].cell_len + 2 + text.cell_len <= width:
             lines[-1].append("  ").append_text(text)
         else:
@@ -88,5 +117,5 @@ def legend_lines(entries: Iterable[str], width: int) -> list[Text]:
 
 
 def coloured(marks: str) -> Text:
-    parts = groupby(marks, key=lambda mark: STYLES.get(mark, "yellow"))
-    return Text.assemble(*(("".join(part), style) for style, part in parts))
+    by_style = groupby(marks, key=lambda mark: STYLES.get(mark, "yellow"))
+    return Text.assemble(*(("".join(alike), style) for style, alike in by_style))

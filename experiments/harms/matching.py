@@ -17,7 +17,7 @@ class RunRow(NamedTuple):
     run: Run
     number: int  # NO_ROW if its step was never injected
     row: StepRow
-    untested: list[StepRecord]
+    untested: list[StepRecord]  # those of its steps that tested nothing
     schedule: Mapping[str, tuple[str, object]]  # by key, the name and the settings of each step of its run
 
     @property
@@ -58,25 +58,38 @@ def matched_rows(runs: Sequence[Run]) -> list[Match]:
     for index, run in enumerate(runs):
         unmatched = _rows_of(run)
         for likeness in _LIKENESSES:
-            unmatched = [row for row in unmatched if not _join(matches, index, row, likeness)]
+            still_unmatched = []
+            for row in unmatched:
+                match = _match_for(row, index, matches, likeness)
+                if match is None:
+                    still_unmatched.append(row)
+                else:
+                    match[index] = row
+            unmatched = still_unmatched
         matches += ({index: row} for row in unmatched)
-    return sorted(matches, key=lambda match: median_low(row.row.begin_ms for row in match.values()))
+    return sorted(matches, key=_median_begin_ms)
 
 
-def _join(matches: Sequence[Match], index: int, row: RunRow, likeness: Callable[[RunRow], object]) -> bool:
-    """Adds a run's row to the first match that is like it. Different steps of one schedule never match."""
-    wanted, schedule = likeness(row), row.schedule
+def _median_begin_ms(match: Match) -> float:
+    return median_low(run_row.row.begin_ms for run_row in match.values())
+
+
+def _match_for(
+    row: RunRow, run_index: int, matches: Sequence[Match], likeness: Callable[[RunRow], object]
+) -> Match | None:
+    """The first match that has a row like this one, and none of its run yet."""
+    wanted = likeness(row)
     for match in matches:
-        if index in match or all(likeness(other) != wanted for other in match.values()):
+        if run_index in match or all(likeness(other) != wanted for other in match.values()):
             continue
-        if all(other.keys & row.keys or other.schedule != schedule for other in match.values()):
-            match[index] = row
-            return True
-    return False
+        # Different steps of one schedule never match, however alike they are.
+        if all(other.keys & row.keys or other.schedule != row.schedule for other in match.values()):
+            return match
+    return None
 
 
 def _rows_of(run: Run) -> list[RunRow]:
-    """Each untested step is in the first row of its injections, or else in one of its own."""
+    """A run's own rows. Each untested step is in the first row of its injections, or else in a row of its own."""
     plan, summary = run
     schedule = {key: (step.label or step.name, step.settings) for key, step in steps_by_key(plan.chaos).items()}
     stored = summary.impact.rows if summary.impact else ()
@@ -93,7 +106,7 @@ def _rows_of(run: Run) -> list[RunRow]:
 
 
 def steps_by_key(steps: Sequence[Step], prefix: str = "") -> dict[str, Step]:
-    """Keys are those of `chaos.schedule.keyed`, which would load a user's faults."""
+    """All steps, nested ones too, by the keys of `chaos.schedule.keyed`. Calling that would load a user's faults."""
     by_key = {}
     for index, step in enumerate(steps):
         key = step.key or f"{prefix}{index}"
@@ -103,9 +116,12 @@ def steps_by_key(steps: Sequence[Step], prefix: str = "") -> dict[str, Step]:
 
 
 def _step_of(record: StepRecord, steps: Sequence[Step]) -> InjectedStep:
-    """The records of earlier releases have no place."""
+    """The step at a record's place in the schedule, such as `2.0`. The records of earlier releases have no place."""
     key, label = "", ""
-    for index in map(int, filter(None, record.place.split("."))):
+    indexes = [int(index) for index in record.place.split(".") if index]
+    for index in indexes:
         step = steps[index]
-        key, label, steps = step.key or f"{key}.{index}".lstrip("."), step.label, step.children
+        key = step.key or f"{key}.{index}".lstrip(".")
+        label = step.label
+        steps = step.children
     return InjectedStep(key or record.fault, label or record.fault)

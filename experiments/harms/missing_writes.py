@@ -45,25 +45,37 @@ class LastReads:
             keys = keys_of(history, bound_ns)
         fates: dict[tuple[str, int | None], list[Fate]] = defaultdict(list)  # by key and time of acknowledgement
         for writes, all_reads in keys:
-            if reads := self._deciding(writes.shown_to(all_reads)):
-                for number in set.intersection(*(set(writes.all_missed_by(read)) for read in reads)):
-                    fates[reads[0].key, writes.ends_ns[number] - bound_ns].append(self._fate(reads))
-        for write in history if fates else ():
-            is_acknowledged = write.outcome == "ok" and write.function not in READS
-            if is_acknowledged and (own := fates.get((write.key, write.return_ns))):
-                yield write, own.pop()
+            reads = self._deciding(writes.shown_to(all_reads))
+            if not reads:
+                continue
+            missed_by_all = set.intersection(*(set(writes.all_missed_by(read)) for read in reads))
+            for number in missed_by_all:
+                acknowledged_ns = writes.ends_ns[number] - bound_ns
+                fates[reads[0].key, acknowledged_ns].append(self._fate(reads))
+        if not fates:
+            return
+        # `Writes` knows a write only by its number and its times, so a second pass finds the operations.
+        for write in history:
+            if write.outcome == "ok" and write.function not in READS:
+                unassigned_fates = fates.get((write.key, write.return_ns))
+                if unassigned_fates:
+                    yield write, unassigned_fates.pop()
 
     def of_object(self, operations: Sequence[Operation], lacked: Lacked) -> Iterator[Missing]:
         """The missing writes among all operations on something that each read returns whole."""
-        writes = [one for one in operations if one.function not in READS]
-        reads = self._deciding(one for one in operations if one.function in READS and one.outcome == "ok")
-        missed = [{(write.process, write.invoke_ns): write for write in lacked(writes, read)} for read in reads]
-        for call, write in missed[0].items() if reads else ():
-            if all(call in calls for calls in missed):
+        writes = [write for write in operations if write.function not in READS]
+        reads = self._deciding(read for read in operations if read.function in READS and read.outcome == "ok")
+        if not reads:
+            return
+        missed_by_read = []
+        for read in reads:
+            missed_by_read.append({(write.process, write.invoke_ns): write for write in lacked(writes, read)})
+        for call, write in missed_by_read[0].items():
+            if all(call in missed for missed in missed_by_read):
                 yield write, self._fate(reads)
 
     def _deciding(self, reads: Iterable[Operation]) -> list[Operation]:
-        """Those of a key's successful reads, which come in order of invocation."""
+        """The deciding ones among a key's successful reads, which come in order of invocation."""
         final, last = [], []
         for read in reads:
             if read.process in self._final_servers:
@@ -72,6 +84,7 @@ class LastReads:
         return final or last
 
     def _fate(self, reads: Sequence[Operation]) -> Fate:
+        """The fate of a write that all of these deciding reads lack."""
         if reads[0].process not in self._final_servers:
             return "unproven"
         servers = {self._final_servers[read.process] for read in reads}

@@ -1,4 +1,7 @@
-"""Finds the harms that go on during the turns of later rows."""
+"""Finds the harms that go on during the turns of later rows, so that those rows' cells can mention them.
+
+A harm is counted only in the row in which it began. A row's *turn* lasts from its step until the next step.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -15,7 +18,7 @@ from splitbrain.experiments.harms.turns import RowTurns, Turn
 from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store.harms import Ongoing, Topic
 
-MILDER = 0.5  # of the earlier rate of harm
+MILDER = 0.5  # a harm has become milder if its level is below this share of the earlier one
 
 
 class _Overlap(NamedTuple):
@@ -30,15 +33,12 @@ class _Overlap(NamedTuple):
 
 
 def ongoing_harms(run: Evidence, fragments: Sequence[Fragment]) -> Iterator[Ongoing]:
-    """One for each row and topic. Each fragment has one span, and its row."""
+    """An `Ongoing` for each row and topic that has any. Each of the fragments has one span, and its row."""
     turns = run.facts.turns
     by_cell: dict[tuple[int, Topic], list[_Overlap]] = defaultdict(list)
     for fragment in fragments:
         for turn in turns.during(Span(fragment.felt_ns, fragment.span.end_ns)):
-            has_failures = fragment.slot != "slow" and (run.rows.due_ns[fragment.harmed] >= turn.span.begin_ns).any()
-            is_negligible = not has_failures and turn.span.cut(*fragment.span) < 2 * SLACK_NS
-            begins_with_heal = fragment.begins_with_heal and turn.span.begin_ns <= fragment.felt_ns
-            if turn.row != fragment.row and not (turn.is_of_heal or begins_with_heal or is_negligible):
+            if _goes_on_in(run, fragment, turn):
                 by_cell[turn.row, _topic(fragment)].append(_Overlap(fragment, turn))
     for (row, topic), overlaps in by_cell.items():
         yield Ongoing(
@@ -53,8 +53,18 @@ def ongoing_harms(run: Evidence, fragments: Sequence[Fragment]) -> Iterator[Ongo
         )
 
 
+def _goes_on_in(run: Evidence, fragment: Fragment, turn: Turn) -> bool:
+    """Whether a fragment that overlaps a turn is worth a mention in that turn's row."""
+    if turn.row == fragment.row or turn.is_of_heal:
+        return False
+    if fragment.begins_with_heal and turn.span.begin_ns <= fragment.felt_ns:
+        return False  # it began only in this turn, with the heal of its own row
+    has_failures = fragment.slot != "slow" and (run.rows.due_ns[fragment.harmed] >= turn.span.begin_ns).any()
+    return bool(has_failures) or turn.span.cut(*fragment.span) >= 2 * SLACK_NS
+
+
 def _longest_users(overlaps: Sequence[_Overlap]) -> UserSet:
-    """Those for whom it goes on about as long as for any."""
+    """The users for whom the harm goes on about as long as for any."""
     spans: dict[int, list[Span]] = defaultdict(list)
     for overlap in overlaps:
         for group in overlap.fragment.users:
@@ -80,10 +90,12 @@ def _prolonged(turns: RowTurns, overlaps: Sequence[_Overlap]) -> Iterator[Span]:
 
 
 def _is_over(overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> bool:
-    """Whether it is one span from the step on, after which requests fared well for the rest of the turn."""
-    turn, (span, *others) = overlaps[0].turn.span, union(overlap.span for overlap in overlaps)
-    rest = Span(span.end_ns + GAP_NS, turn.end_ns)
-    if others or span.begin_ns > turn.begin_ns + GAP_NS or length_ns([rest]) < GAP_NS:
+    """Whether the harm is one span from the step on, after which requests fared well for the rest of the turn."""
+    turn_span = overlaps[0].turn.span
+    span, *later_spans = union(overlap.span for overlap in overlaps)
+    begins_with_step = span.begin_ns <= turn_span.begin_ns + GAP_NS
+    rest = Span(span.end_ns + GAP_NS, turn_span.end_ns)
+    if later_spans or not begins_with_step or length_ns([rest]) < GAP_NS:
         return False
     slots = {overlaps[0].fragment.slot, "failed", "refused", "slow"}
     return not any(rest.cut(*fragment.span) for fragment in fragments if fragment.slot in slots)
@@ -92,15 +104,16 @@ def _is_over(overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> boo
 def _is_milder(run: Evidence, overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> bool:
     """Whether far fewer requests are harmed than in the last fragment before the step, or they are far less slow."""
     first = overlaps[0].fragment
-    earlier = [other for other in fragments if (other.row, other.slot) == (first.row, first.slot)]
-    earlier = [other for other in earlier if other.felt_ns < overlaps[0].turn.span.begin_ns]
-    if not earlier or len(earlier[-1].harmed) < 2 * CLEAR:
+    step_ns = overlaps[0].turn.span.begin_ns
+    alike = [other for other in fragments if other.row == first.row and other.slot == first.slot]
+    earlier = [other for other in alike if other.felt_ns < step_ns]
+    if not earlier or len(earlier[-1].harmed) < 2 * CLEAR:  # too few requests to show a level
         return False
     return _level(run, [overlap.fragment for overlap in overlaps]) < MILDER * _level(run, earlier[-1:])
 
 
 def _level(run: Evidence, fragments: Sequence[Fragment]) -> float:
-    """The harmed requests per ns. Of slow ones, it is their mean latency in ns."""
+    """How bad some fragments are: their harmed requests per ns, or, if those are slow, their mean latency in ns."""
     harmed = run.rows.where(np.concatenate([fragment.harmed for fragment in fragments]))
     if fragments[0].slot == "slow":
         return float(np.average(harmed.waits_ns, weights=harmed.sizes)) if len(harmed.sizes) else np.inf

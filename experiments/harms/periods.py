@@ -1,4 +1,8 @@
-"""The harms of the requests that faults met, and of those that none met."""
+"""Finds the harms in one period of a run: among the requests that faults met, or among those that none met.
+
+Both go through the same stages: search for fragments, set aside those that the machine's lag explains, join the rest,
+and measure them. Under faults, each fragment also gets its row of the table. `impact.py` chooses the periods.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -26,20 +30,21 @@ from splitbrain.experiments.store.harms import NO_ROW, AsUsual, Harm, HarmSums, 
 
 
 def disturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
-    """The part of an impact that says what is worse in some rows than in the baseline, and what is as usual."""
-    searched = search(run, baseline, criteria.criteria_of(run, baseline), is_searched)
-    blamed, excused = _apart_from_lag(run, baseline, searched)
-    found = with_rows(run, blamed)
-    hung = list(lost_throughput(run, baseline, found))
-    pauses = pauses_with_rows(run, long_pauses(run, [*found, *hung]), found)
-    fragments, measure = [*joined(run, found), *hung], HarmMeasure(run, baseline)
-    harms = list(map(measure.harm, fragments))
+    """The part of an impact that says what is worse for some requests than in the baseline, and what is as usual."""
+    all_fragments = search(run, baseline, criteria.criteria_of(run, baseline), is_searched)
+    blamed, late_times = _apart_from_lag(run, baseline, all_fragments)
+    attributed = with_rows(run, blamed)
+    hung = list(lost_throughput(run, baseline, attributed))
+    pauses = pauses_with_rows(run, long_pauses(run, [*attributed, *hung]), attributed)
+    fragments = [*joined(run, attributed), *hung]
+    measure = HarmMeasure(run, baseline)
+    harms = [measure.harm(fragment) for fragment in fragments]
     return Impact(
         harms=(*harms, *unknown_harms(run, baseline, harms)),
         sums=_sums_of_rows(measure, [*fragments, *pauses]),
-        ongoing=tuple(ongoing_harms(run, [*found, *hung, *pauses])),
-        as_usual=tuple(_as_usual(run, searched, is_searched)),
-        machine_late=excused,
+        ongoing=tuple(ongoing_harms(run, [*attributed, *hung, *pauses])),
+        as_usual=tuple(_as_usual(run, all_fragments, is_searched)),
+        machine_late=late_times,
     )
 
 
@@ -51,16 +56,17 @@ def _apart_from_lag(
         return fragments, ()
     from splitbrain.experiments.harms.machine_lag import is_due_to_lag, late_time_of  # lazy: only hosts on Ray lag
 
-    blamed, excused = [], []
+    blamed, late_times = [], []
     for fragment in fragments:
         if not is_due_to_lag(run, baseline, fragment):
             blamed.append(fragment)
         elif late := late_time_of(run, fragment):
-            excused.append(late)
-    return blamed, tuple(excused)
+            late_times.append(late)
+    return blamed, tuple(late_times)
 
 
 def _sums_of_rows(measure: HarmMeasure, fragments: Sequence[Fragment]) -> HarmSums:
+    """The harms of each kind measured as one, for each row of the table and for the whole run."""
     rows = sorted({fragment.row for fragment in fragments})
     by_row: list[Harm] = []
     for row in rows:
@@ -70,60 +76,79 @@ def _sums_of_rows(measure: HarmMeasure, fragments: Sequence[Fragment]) -> HarmSu
 
 
 def undisturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
-    """The part of an impact that says what is wrong in some rows that no fault met. Only a late answer is slow here."""
-    facts, rows = run
-    due_ns = rows.due_ns[is_searched]
-    span = Span(int(due_ns[0]), int(rows.due_ns[rows.due_ns > due_ns[-1]].min(initial=facts.span.end_ns)))
-    period = Evidence(replace(facts, span=span, faults=()), rows)
-    nothing = Baseline(Evidence(period.facts, rows.where(slice(0))), baseline.waits)
-    found = search(period, nothing, (criteria.FAILED, criteria.LATE), is_searched)
+    """The part of an impact that says what is wrong for some requests that no fault met.
+
+    There is nothing to compare them with, so any failure is a harm, and only a late answer is slow.
+    """
+    span = _searched_span(run, is_searched)
+    period = Evidence(replace(run.facts, span=span, faults=()), run.rows)
+    no_requests = Evidence(period.facts, run.rows.where(slice(0)))
+    empty_baseline = Baseline(no_requests, baseline.waits)
+    all_fragments = search(period, empty_baseline, (criteria.FAILED, criteria.LATE), is_searched)
     for criterion in (criteria.REFUSED, criteria.STALE):
-        steady, is_left = list(_steady(period, criterion, is_searched)), is_searched.copy()
-        for part in steady:
-            is_left[part.harmed] = False
-        found += (*steady, *search(period, nothing, [criterion], is_left))
-    blamed, excused = _apart_from_lag(period, nothing, found)
-    fragments, measure = list(joined(period, blamed)), HarmMeasure(period, nothing)
-    harms, sums = list(map(measure.harm, fragments)), list(sums_of(measure, fragments))
-    if span.end_ns != facts.span.end_ns:
+        is_left = is_searched.copy()
+        for fragment in _steady(period, criterion, is_searched):
+            all_fragments.append(fragment)
+            is_left[fragment.harmed] = False
+        all_fragments += search(period, empty_baseline, [criterion], is_left)
+    blamed, late_times = _apart_from_lag(period, empty_baseline, all_fragments)
+    fragments = list(joined(period, blamed))
+    measure = HarmMeasure(period, empty_baseline)
+    harms = [measure.harm(fragment) for fragment in fragments]
+    sums = list(sums_of(measure, fragments))
+    if span.end_ns != run.facts.span.end_ns:  # the end of this period is not that of the run
         harms = [replace(harm, lasts_to_end=False) for harm in harms]
         sums = [replace(harm, lasts_to_end=False) for harm in sums]
-    return Impact(usual_harms=tuple(harms), sums=HarmSums(usual=tuple(sums)), machine_late=excused)
+    return Impact(usual_harms=tuple(harms), sums=HarmSums(usual=tuple(sums)), machine_late=late_times)
+
+
+def _searched_span(run: Evidence, is_searched: Mask) -> Span:
+    """From the first searched request until the next request after the last, or until the end of the run."""
+    searched_due_ns = run.rows.due_ns[is_searched]
+    later_due_ns = run.rows.due_ns[run.rows.due_ns > searched_due_ns[-1]]
+    return Span(int(searched_due_ns[0]), int(later_due_ns.min(initial=run.facts.span.end_ns)))
 
 
 def _steady(run: Evidence, criterion: criteria.Criterion, is_searched: Mask) -> Iterator[Fragment]:
-    """What a design has at some rate, not at some times. Its share is of the whole time, however rare it is."""
-    marked = criteria.Marked._make(counts * is_searched for counts in criterion.mark(run))
-    seen, nothing = (tallies_of(run, marked, rows) for rows in (slice(None), slice(0)))
+    """Fragments for what a design has at a steady rate, such as stale reads. Each covers the whole time."""
+    marked = criteria.Marked._make(np.where(is_searched, counts, 0) for counts in criterion.mark(run))
+    tallies = tallies_of(run, marked, slice(None))
+    no_tallies = tallies_of(run, marked, slice(0))
 
     def without_spared(users: UserSet) -> UserSet:
-        """Users who have less of it stay, or a cell would give the share of only some."""
-        if (hit := hit_users(run.facts, users, seen, nothing)) == users:
+        """Drops only users who have none of the harm. Without those who have less, a cell's share would mislead."""
+        hit = hit_users(run.facts, users, tallies, no_tallies)
+        if hit == users:
             return users
-        return frozenset().union(*(without_spared(part) for part in (hit, users - hit) if seen.of(part).harmed))
+        harmed_sets = [subset for subset in (hit, users - hit) if tallies.of(subset).harmed]
+        return frozenset().union(*map(without_spared, harmed_sets))
 
+    whole = run.facts.span
     for users in map(without_spared, callers(run, marked.harmed)):
-        due = run.rows.of(users, run.facts.span)
+        due = run.rows.of(users, whole)
         is_harmed = marked.harmed[due] > 0
-        longest_gap = np.bincount(is_harmed.cumsum(), marked.judged[due] * ~is_harmed).max(initial=0)
-        if is_gap_by_chance(marked.tally(due), int(longest_gap)):
-            yield Fragment(criterion, users, (run.facts.span,), due[is_harmed], run.facts.span.begin_ns)
+        # The unharmed requests between two harmed ones form a gap. The rate is steady if chance explains the longest.
+        gap_numbers = is_harmed.cumsum()
+        requests_by_gap = np.bincount(gap_numbers, np.where(is_harmed, 0, marked.judged[due]))
+        if is_gap_by_chance(marked.tally(due), int(requests_by_gap.max(initial=0))):
+            yield Fragment(criterion, users, spans=(whole,), harmed=due[is_harmed], felt_ns=whole.begin_ns)
 
 
-def _as_usual(run: Evidence, found: Sequence[Fragment], is_searched: Mask) -> Iterator[AsUsual]:
-    """The failed, refused and stale requests that the search has left."""
-    is_before = run.ended_undisturbed()
+def _as_usual(run: Evidence, fragments: Sequence[Fragment], is_searched: Mask) -> Iterator[AsUsual]:
+    """Counts, by step, the failed, refused and stale requests that are in no fragment, since as many are usual."""
+    is_before_faults = run.ended_undisturbed()
     for criterion in criteria.COUNTED:
-        left = criterion.mark(run).harmed * is_searched
-        for part in found:
-            if part.criterion == criterion:
-                left[part.harmed] = 0
+        left_over = np.where(is_searched, criterion.mark(run).harmed, 0)
+        for fragment in fragments:
+            if fragment.criterion == criterion:
+                left_over[fragment.harmed] = 0
         counts: Counter[tuple[str, int]] = Counter()
-        for index in np.flatnonzero(left):
-            due_ns = run.rows.due_ns[index]
-            step = (
-                ("", NO_ROW) if is_before[index] else (run.facts.fault_before(due_ns), run.facts.turns.at(due_ns).row)
-            )
-            counts[step] += int(left[index])
+        for index in np.flatnonzero(left_over):
+            if is_before_faults[index]:
+                fault, row = "", NO_ROW
+            else:
+                due_ns = run.rows.due_ns[index]
+                fault, row = run.facts.fault_before(due_ns), run.facts.turns.at(due_ns).row
+            counts[fault, row] += int(left_over[index])
         for (fault, row), count in counts.items():
             yield AsUsual(slot=criterion.slot, fault=fault, count=count, row=row)
