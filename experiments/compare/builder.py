@@ -1,17 +1,25 @@
-"""The entry point of comparisons: builds a `Comparison` from sides of runs."""
+"""The entry point of comparisons: builds a `Comparison` from sides of runs.
+
+A side is a set of runs. The first side is the baseline, and has the letter `a`. A point is a scenario, variant or
+matrix point that a side shares with the baseline; if there are several, each is judged in a part of its own.
+
+The steps are: measure all runs alike, give the sides titles, pair their runs, test the pairs, and add the tables and
+notes that the views show.
+"""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.clients import client_warnings
-from splitbrain.experiments.compare.comparison import Comparison, Side
+from splitbrain.experiments.compare.comparison import Comparison, SidesTable
 from splitbrain.experiments.compare.gaps import gaps_by_side, unequal_faults
 from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.kept_tests import Tests, remembered_tests, tests_in, with_tests
 from splitbrain.experiments.compare.notes import limits_of, notes_on_means
 from splitbrain.experiments.compare.parameters import differences
-from splitbrain.experiments.compare.parts import Scope, tested_parts, untested_parts
+from splitbrain.experiments.compare.parts import Requests, Scope, tested_parts, untested_parts
 from splitbrain.experiments.compare.points import split_by_point
 from splitbrain.experiments.compare.released_titles import released_titles
 from splitbrain.experiments.compare.rows import is_identical, metric_names
@@ -34,13 +42,33 @@ from splitbrain.experiments.harms.table import untested_count
 from splitbrain.experiments.metrics.phases import faults_among
 from splitbrain.experiments.overview.results import fabrics_text
 from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import scenario_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.harms import Harm
 from splitbrain.experiments.store.other_releases import measured_anew, release_of, this_release
 from splitbrain.experiments.store.what_ran import what_sides_ran
+from splitbrain.experiments.survival.table import Survival
+
+
+class _Pairing(NamedTuple):
+    """Which runs are compared with which."""
+
+    sides: Sequence[ComparableSide]  # the baseline first
+    matched: Mapping[str, Matched]  # by letter: all runs of that side and of the baseline that have a partner
+    points: Mapping[str, Mapping[str, Matched]]  # the same for each point; empty if the sides are judged as a whole
+    survival: Mapping[str, Survival]  # by letter: each side's table of scenarios; empty unless they share scenarios
+    in_cells: Collection[str]  # the ids of the runs in the cells that those tables share
+
+    @property
+    def runs(self) -> list[StoredRun]:
+        """The runs of all sides, with a partner or without."""
+        return [run for side in self.sides for run in side.runs]
+
+    @property
+    def judged_points(self) -> Mapping[str, Mapping[str, Matched]]:
+        """The points, or else the whole comparison as one point without a name."""
+        return self.points or {"": self.matched}
 
 
 def compare_sides(
@@ -72,150 +100,234 @@ def compare_sides(
         BadRequest: a side has no run that can be compared, or a metric is in no run.
         StoreError: a history can't be read.
     """
-    measured, release_notes = _measured_alike(ready(sides))
-    measured = _with_harms(measured)
-    survival = {} if pooled else tables_of_sides(measured)
-    names = name_sides([Runs(side.name, runs) for side, runs in measured])
-    checked = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
-    differs = differences({side.letter: runs for side, runs in checked})
-    released = released_titles(checked, differs)
-    titles = zip(checked, released.values() if for_json else names.titles, strict=True)
-    checked = [ComparableSide(replace(side, title=title), runs) for (side, runs), title in titles]
-    titled, runs = [entry.side for entry in checked], [run for entry in checked for run in entry.runs]
-    matched = {other.side.letter: match(checked[0].runs, other.runs) for other in checked[1:]}
+    measured_sides, release_notes = _measured_by_one_release(ready(sides))
+    measured_sides = _measured_against_calm(measured_sides)
+    survival = {} if pooled else tables_of_sides(measured_sides)
 
-    points = {} if pooled else _points(checked[0].runs, matched, is_table=bool(survival))
-    points |= worst_places(checked, survival)
-    skipped = [point for point in points if survival and not with_identical and _has_same_users(points[point])]
-    judged = points or {"": matched}
-    shown = shown_metrics(runs, metrics, every=every, labelled=labelled)
-    voting = shown if every or labelled else judged_metrics(runs)
-    titles_by_letter = {side.letter: side.title for side in titled}
-    scope = Scope(titles_by_letter, shown, not metrics, with_shift, brief, voting, {}, {}, bool(survival), skipped)
-    in_cells = runs_in_shared_cells(survival)
-    whole, parts = _tested(checked, matched, points, scope, in_cells=in_cells)
+    names = name_sides([Runs(side.name, runs) for side, runs in measured_sides])
+    compared_sides = [ComparableSide(side, without_baselines(runs)) for side, runs in measured_sides]
+    differs = differences({side.letter: runs for side, runs in compared_sides})
+    json_titles = released_titles(compared_sides, differs)
+    compared_sides = _with_titles(compared_sides, json_titles.values() if for_json else names.titles)
 
-    harms = () if metrics else tuple(harm_tables(checked, parts or [whole], survival, skipped=skipped))
-    faults = () if metrics else tuple(faults_among(metric_names(runs)))
-    ran = {side.title: [(run.plan, run.summary) for run in of_side if run.summary] for side, of_side in checked}
+    pairing = _pair_runs(compared_sides, survival, pooled=pooled)
+    shown = shown_metrics(pairing.runs, metrics, every=every, labelled=labelled)
+    scope = Scope(
+        titles={side.letter: side.title for side, _ in compared_sides},
+        shown=shown,
+        judges_users=not metrics,
+        with_shift=with_shift,
+        brief=brief,
+        voting=shown if every or labelled else judged_metrics(pairing.runs),
+        is_table=bool(survival),
+        skipped=[] if with_identical else _identical_scenarios(pairing),
+    )
+    comparison = _with_harms(_tested(pairing, scope), pairing, scope)
+
     return replace(
-        whole,
-        sides=tuple(_with_harms_of(side, parts or [whole]) for side in titled),
-        heading=_heading([run.plan for run in runs]) + untested_count(*(sides.table for sides in harms if sides.table)),
-        harms=harms,
+        comparison,
+        heading=_heading(pairing.runs, comparison.harms),
         differs=differs,
         names=names,
-        released_titles=released,
-        runs={side.letter: of_side for side, of_side in measured},
+        released_titles=json_titles,
+        runs={side.letter: runs for side, runs in measured_sides},
         requested=tuple(shown) if metrics or every or labelled else (),
-        notes=(
-            *(unequal_faults(judged) if survival else ()),
-            *release_notes,
-            *whole.notes,
-            *limits_of(checked, matched, in_cells),
-            *notes_on_means(points.values() or [matched]),
-        ),
-        warnings=tuple(client_warnings(checked, differs)),
-        faults=faults,
-        survival=shown_tables(checked, survival),
-        what_ran=tuple(what_sides_ran(ran)),
-        points=tuple(replace(part, faults=faults) for part in parts),
+        notes=_notes(pairing, [*release_notes, *comparison.notes]),
+        warnings=tuple(client_warnings(compared_sides, differs)),
+        survival=shown_tables(compared_sides, survival),
+        what_ran=_what_ran(compared_sides),
     )
 
 
-def _tested(
-    sides: Sequence[ComparableSide],
-    matched: Mapping[str, Matched],
-    points: Mapping[str, Mapping[str, Matched]],
-    scope: Scope,
-    *,
-    in_cells: Collection[str],
-) -> tuple[Comparison, list[Comparison]]:
-    """The whole comparison with its gaps, and its points. Their tests come from the store's cache if it has them."""
-    titled, judged = [entry.side for entry in sides], points or {"": matched}
-    whole_scope = scope._replace(with_groups=scope.with_groups and not points, is_table=False, skipped=())
-    (whole,) = untested_parts(titled, {"": matched}, with_groups=whole_scope.with_groups)
-    parts = untested_parts(titled, points, with_groups=scope.with_groups)
-
-    def test() -> Tests:
-        to_read = _runs_of(judged[point] for point in judged if point not in scope.skipped) if scope.with_groups else ()
-        tables, unread = tables_of(to_read, classified_table)
-        percentiles: dict[str, dict[int, float]] = {}
-        (of_whole,) = tested_parts([whole], {"": matched}, whole_scope._replace(tables=tables, percentiles=percentiles))
-        of_points = list(tested_parts(parts, points, scope._replace(tables=tables, percentiles=percentiles)))
-        metrics = () if scope.with_groups else scope.shown
-        gaps = gaps_by_side(
-            sides, matched, judged, parts=of_points or [of_whole], tables=tables, in_cells=in_cells, metrics=metrics
-        )
-        return Tests(tests_in(of_whole), tuple(map(tests_in, of_points)), gaps, tuple(unread))
-
-    are_in_cells = [run.origin.run in in_cells for side in sides for run in side.runs]
-    tests = remembered_tests(sides, [{"": matched}, points], (scope, are_in_cells), test)
-    tested_whole = replace(with_tests(whole, tests.whole), gaps=tests.gaps, notes=tests.unread)
-    return tested_whole, list(map(with_tests, parts, tests.points))
-
-
-def _measured_alike(sides: Sequence[ComparableSide]) -> tuple[list[ComparableSide], list[str]]:
+def _measured_by_one_release(sides: Sequence[ComparableSide]) -> tuple[list[ComparableSide], list[str]]:
     """If several releases recorded the runs, recompute the metrics of other releases, whose definitions may differ.
 
     Returns: the sides, and notes on what was done. Raises: StoreError if a run can't be read.
     """
-    releases = {release_of(run) for entry in sides for run in entry.runs}
+    releases = {release_of(run) for side in sides for run in side.runs}
     if len(releases) < 2:
         return list(sides), []
-    here = this_release()
-    alike = [
-        entry._replace(runs=[run if release_of(run) == here else measured_anew(run) for run in entry.runs])
-        for entry in sides
-    ]
-    others = ", ".join(sorted({version or "another release" for version, _ in releases - {here}}))
-    return alike, [f"runs recorded by splitbrain {others} were measured again, so that the values are comparable"]
+    current = this_release()
+    measured_sides = []
+    for side, runs in sides:
+        measured_runs = [run if release_of(run) == current else measured_anew(run) for run in runs]
+        measured_sides.append(ComparableSide(side, measured_runs))
+    other_versions = {version or "another release" for version, _ in releases - {current}}
+    versions = ", ".join(sorted(other_versions))
+    note = f"runs recorded by splitbrain {versions} were measured again, so that the values are comparable"
+    return measured_sides, [note]
 
 
-def _with_harms(sides: Sequence[ComparableSide]) -> list[ComparableSide]:
-    """Each run is measured against its side's calm run, or else against a run of any side that has no faults."""
-    plain = [run for side in sides for run in side.runs if not scenario_of(run.plan) and not run.plan.chaos]
-    measured = []
+def _measured_against_calm(sides: Sequence[ComparableSide]) -> list[ComparableSide]:
+    """The sides with each run's harms measured against its side's calm run, or else against any run without faults."""
+    runs_without_faults: list[StoredRun] = []
+    for side in sides:
+        runs_without_faults += [run for run in side.runs if not scenario_of(run.plan) and not run.plan.chaos]
+
+    measured_sides = []
     for side in sides:
         runs = [with_users(run) if run.path.exists() else run for run in side.runs]
-        pairs = against_calm((run.plan, run.summary) for run in (*runs, *plain) if run.summary)
-        runs = [replace(run, summary=summary) for run, (_, summary) in zip(runs, pairs, strict=False)]
-        measured.append(side._replace(runs=runs))
-    return measured
+        measured = against_calm((run.plan, run.summary) for run in (*runs, *runs_without_faults) if run.summary)
+        # The runs without faults come last and serve only as references, so `zip` drops them.
+        runs = [replace(run, summary=summary) for run, (_, summary) in zip(runs, measured, strict=False)]
+        measured_sides.append(side._replace(runs=runs))
+    return measured_sides
 
 
-def _with_harms_of(side: Side, parts: Sequence[Comparison]) -> Side:
-    harms: list[Harm] = []
-    for part in parts:
-        for side_in_part in part.sides:
-            if side_in_part.letter == side.letter:
-                harms += side_in_part.harms
-    return replace(side, harms=worst_first(dict.fromkeys(harms)))
+def _with_titles(sides: Sequence[ComparableSide], titles: Iterable[str]) -> list[ComparableSide]:
+    titled_sides = []
+    for (side, runs), title in zip(sides, titles, strict=True):
+        titled_sides.append(ComparableSide(replace(side, title=title), runs))
+    return titled_sides
 
 
-def _heading(plans: Sequence[Plan]) -> str:
-    seeds = {plan.seed for plan in plans}
-    size = f"seed {plans[0].seed}" if len(seeds) == 1 else counted(len(seeds), "seed")
-    return f"{', '.join(dict.fromkeys(plan.experiment for plan in plans))}: {fabrics_text(plans)}, {size}"
+def _pair_runs(sides: Sequence[ComparableSide], survival: Mapping[str, Survival], *, pooled: bool) -> _Pairing:
+    """Find each run's partners in the baseline: over the whole side, and at each point."""
+    baseline, *others = sides
+    matched = {side.letter: match(baseline.runs, runs) for side, runs in others}
+    points = {} if pooled else _shared_points(baseline.runs, matched, has_scenarios=bool(survival))
+    points |= worst_places(sides, survival)
+    return _Pairing(sides, matched, points, survival, runs_in_shared_cells(survival))
 
 
-def _points(
-    baseline: Sequence[StoredRun], matched: Mapping[str, Matched], *, is_table: bool
+def _shared_points(
+    baseline: Sequence[StoredRun], matched: Mapping[str, Matched], *, has_scenarios: bool
 ) -> dict[str, dict[str, Matched]]:
-    """Point -> letter -> its runs; empty if no side has several points in common with the baseline."""
+    """Point -> letter -> its runs. Without scenarios, it is empty unless some side shares several points."""
     points: dict[str, dict[str, Matched]] = {}
-    for letter, runs in matched.items():
-        for point, of_point in split_by_point(baseline, runs).items():
-            points.setdefault(point, {})[letter] = of_point
-    return points if is_table or sum(map(len, points.values())) > len(matched) else {}
+    for letter, pair in matched.items():
+        for point, pair_at_point in split_by_point(baseline, pair).items():
+            points.setdefault(point, {})[letter] = pair_at_point
+    pair_count = sum(len(pairs) for pairs in points.values())
+    has_several = pair_count > len(matched)
+    return points if has_scenarios or has_several else {}
+
+
+def _identical_scenarios(pairing: _Pairing) -> list[str]:
+    """The points of a table of scenarios at which the users of all sides saw exactly the same."""
+    if not pairing.survival:
+        return []
+    return [point for point, matched in pairing.points.items() if _has_same_users(matched)]
 
 
 def _has_same_users(matched: Mapping[str, Matched]) -> bool:
-    """Whether the sides are the same runs, with requests. A digest does not cover how those are measured."""
-    metrics = [[run.summary.metrics for run in runs if run.summary] for runs in by_letter(matched).values()]
-    has_requests = all("downtime_ms" in run for run in metrics[0])
-    return has_requests and all(map(is_identical, matched.values())) and all(side == metrics[0] for side in metrics)
+    """Whether the sides are the same runs, and have requests.
+
+    Their metrics must be equal too, since a run's digest does not cover how its requests are measured.
+    """
+    metrics_by_letter = {}
+    for letter, runs in by_letter(matched).items():
+        metrics_by_letter[letter] = [run.summary.metrics for run in runs if run.summary]
+    baseline_metrics = metrics_by_letter["a"]
+    has_requests = all("downtime_ms" in metrics for metrics in baseline_metrics)
+    if not has_requests or not all(is_identical(pair) for pair in matched.values()):
+        return False
+    return all(side_metrics == baseline_metrics for side_metrics in metrics_by_letter.values())
 
 
-def _runs_of(points: Iterable[Mapping[str, Matched]]) -> list[StoredRun]:
-    return list({run.path: run for matched in points for runs in by_letter(matched).values() for run in runs}.values())
+def _tested(pairing: _Pairing, scope: Scope) -> Comparison:
+    """The comparison and its points with the results of their tests, which come from the store's cache if possible."""
+    sides = [side for side, _ in pairing.sides]
+    as_one_point = {"": pairing.matched}
+    (whole,) = untested_parts(sides, as_one_point, judges_users=_scope_of_whole(scope, pairing).judges_users)
+    parts = untested_parts(sides, pairing.points, judges_users=scope.judges_users)
+
+    are_in_cells = [run.origin.run in pairing.in_cells for run in pairing.runs]
+    tests = remembered_tests(
+        pairing.sides,
+        pairings=[as_one_point, pairing.points],
+        options=(scope, are_in_cells),
+        compute=lambda: _run_tests(whole, parts, pairing, scope),
+    )
+    return replace(
+        with_tests(whole, tests.whole),
+        points=tuple(map(with_tests, parts, tests.points)),
+        gaps=tests.gaps,
+        notes=tests.unread,
+    )
+
+
+def _scope_of_whole(scope: Scope, pairing: _Pairing) -> Scope:
+    """If there are points, the users are judged at each of them, and not once more over all of them."""
+    return scope._replace(judges_users=scope.judges_users and not pairing.points, is_table=False, skipped=())
+
+
+def _run_tests(whole: Comparison, parts: Sequence[Comparison], pairing: _Pairing, scope: Scope) -> Tests:
+    """Read the runs' requests, test the whole comparison and each point, and find what could not be compared."""
+    user_tables, unread_notes = tables_of(_runs_with_judged_users(pairing, scope), classified_table)
+    requests = Requests(user_tables, percentiles={})
+    (tested_whole,) = tested_parts([whole], {"": pairing.matched}, _scope_of_whole(scope, pairing), requests)
+    tested_points = list(tested_parts(parts, pairing.points, scope, requests))
+    gaps = gaps_by_side(
+        pairing.sides,
+        pairing.matched,
+        pairing.judged_points,
+        parts=tested_points or [tested_whole],
+        tables=user_tables,
+        in_cells=pairing.in_cells,
+        metrics=() if scope.judges_users else scope.shown,
+    )
+    return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(unread_notes))
+
+
+def _runs_with_judged_users(pairing: _Pairing, scope: Scope) -> list[StoredRun]:
+    """The runs whose requests have to be read, each once."""
+    if not scope.judges_users:
+        return []
+    runs_by_path = {}
+    for point, matched in pairing.judged_points.items():
+        if point in scope.skipped:
+            continue
+        for runs in by_letter(matched).values():
+            runs_by_path.update({run.path: run for run in runs})
+    return list(runs_by_path.values())
+
+
+def _with_harms(comparison: Comparison, pairing: _Pairing, scope: Scope) -> Comparison:
+    """The comparison with each side's harms and, if users are judged, with the tables of harms and the faults."""
+    sides = tuple(replace(side, harms=_harms_of_side(side.letter, comparison.parts)) for side, _ in pairing.sides)
+    if not scope.judges_users:
+        return replace(comparison, sides=sides)
+    tables = tuple(harm_tables(pairing.sides, comparison.parts, pairing.survival, skipped=scope.skipped))
+    faults = tuple(faults_among(metric_names(pairing.runs)))
+    points = tuple(replace(part, faults=faults) for part in comparison.points)
+    return replace(comparison, sides=sides, harms=tables, faults=faults, points=points)
+
+
+def _harms_of_side(letter: str, parts: Sequence[Comparison]) -> tuple[Harm, ...]:
+    """The distinct harms that a side has in any part, the worst first."""
+    harms: list[Harm] = []
+    for part in parts:
+        for side in part.sides:
+            if side.letter == letter:
+                harms += side.harms
+    return worst_first(dict.fromkeys(harms))
+
+
+def _heading(runs: Sequence[StoredRun], tables: Sequence[SidesTable]) -> str:
+    """The first line of a view, such as `election: simulated, 5 seeds`, with a count of any untested steps."""
+    plans = [run.plan for run in runs]
+    experiments = ", ".join(dict.fromkeys(plan.experiment for plan in plans))
+    seeds = {plan.seed for plan in plans}
+    seeds_text = f"seed {plans[0].seed}" if len(seeds) == 1 else counted(len(seeds), "seed")
+    untested_text = untested_count(*(entry.table for entry in tables if entry.table))
+    return f"{experiments}: {fabrics_text(plans)}, {seeds_text}{untested_text}"
+
+
+def _notes(pairing: _Pairing, notes_on_runs: Sequence[str]) -> tuple[str, ...]:
+    """All notes of a comparison. Their order matters, since the first screen shows only the first ones."""
+    notes: list[str] = []
+    if pairing.survival:
+        notes += unequal_faults(pairing.judged_points)
+    notes += notes_on_runs
+    notes += limits_of(pairing.sides, pairing.matched, pairing.in_cells)
+    notes += notes_on_means(pairing.judged_points.values())
+    return tuple(notes)
+
+
+def _what_ran(sides: Sequence[ComparableSide]) -> tuple[str, ...]:
+    """The lines on the sides' servers, users, first leaders, keys and timeouts."""
+    runs_by_title = {}
+    for side, runs in sides:
+        runs_by_title[side.title] = [(run.plan, run.summary) for run in runs if run.summary]
+    return tuple(what_sides_ran(runs_by_title))

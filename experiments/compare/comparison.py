@@ -26,6 +26,7 @@ from splitbrain.experiments.survival.table import Survival
 
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.anomalies import AnomalyKind
+    from splitbrain.experiments.compare.finding import Finding
     from splitbrain.experiments.compare.outcome import SideVerdict
     from splitbrain.experiments.compare.sides import Matched
     from splitbrain.experiments.compare.titles import Names
@@ -185,10 +186,10 @@ class ShiftRow(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Spared(NamedTuple):
-    """A step that one of two sides left untested more often than the other."""
+    """A step of the faults that one of two sides left untested more often than the other."""
 
     of: str  # the letter of the side that is compared with the baseline
-    side: str  # the letter of the one that was spared: that, or "a"
+    side: str  # the letter of the side that was spared the step: the same as `of`, or "a"
     step: StepRecord
 
 
@@ -217,13 +218,13 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     warnings: tuple[str, ...] = ()  # why the values may describe the clients, and not the system
     faults: tuple[str, ...] = ()  # by their labels in `metrics`
     points: tuple["Comparison", ...] = ()  # one for each variant or matrix point, if the sides share several
-    point: str = ""  # its name, if this is one of those
-    short_point: str = ""  # what views show instead, if that has a scenario, a list or a mapping
+    point: str = ""  # the name of the variant or matrix point, if this is one of another's `points`
+    short_point: str = ""  # what views show for `point`, if that has a scenario, a list or a mapping
     what_ran: tuple[str, ...] = ()  # lines on the sides' servers, users, first leaders, keys and timeouts
     matched: Mapping[str, "Matched"] = {}  # by letter: the runs for `by_phase`; none if users are not judged
     groups: tuple[MetricRow, ...] = ()  # metrics of groups of users that changed, or may have; the largest change first
     labelled: tuple[MetricRow, ...] = ()  # all metrics of regions, functions and phases that changed; they have no vote
-    cells: tuple[MetricRow, ...] = ()  # those of the table of users that changed, or may have; the largest first
+    cells: tuple[MetricRow, ...] = ()  # the cells of the table of users that changed, or may have; the largest first
     outages: dict[str, WorstOutage] = {}  # by the letter of the side
     heading: str = ""  # `election: simulated, 5 seeds, 15 s`
     names: "Names | None" = None  # of the sides, with the settings in which they differ; None in a point
@@ -236,11 +237,16 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     unequal: tuple[str, ...] = ()  # the letters of the sides whose faults are not the baseline's
     due_to_lag: frozenset[str] = frozenset()  # the letters of the sides of which the machine's lag explains a change
     spared: tuple[Spared, ...] = ()  # at most one for each side of each pair
-    first_leaders: dict[str, tuple[str, ...]] = {}  # by letter: their regions, if only the seeds chose them
+    first_leaders: dict[str, tuple[str, ...]] = {}  # by letter: the leaders' regions, if chance chose them
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
     undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     survival: tuple[Survival, ...] = ()  # if the sides share scenarios: see `scenarios.shown_tables`
+
+    @cached_property
+    def findings_cache(self) -> dict[str, tuple["Finding", ...]]:
+        """By letter, what `findings_of` has computed. A copy starts with none."""
+        return {}
 
     @cached_property
     def verdict_cache(self) -> dict[str, "SideVerdict"]:
@@ -264,7 +270,8 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def with_lost(self, lost: Iterable[str]) -> "Comparison":
         """A copy that lists these lost runs, also among its notes."""
         lines = tuple(dict.fromkeys(lost))
-        return msgspec.structs.replace(self, lost=lines, notes=(*(f"lost: {line}" for line in lines), *self.notes))
+        notes = tuple(f"lost: {line}" for line in lines)
+        return msgspec.structs.replace(self, lost=lines, notes=notes + self.notes)
 
     def with_released_titles(self) -> "Comparison":
         """A copy whose sides have the titles by which scripts know them in the JSON."""
@@ -317,52 +324,41 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return not self._words().isdisjoint(CHANGES)
 
     def _words(self) -> set[str]:
-        verdicts = {row.word for part in self.parts for row in part.judged}
-        sections = (section for part in self.parts for section in part.failovers)
-        changes = (change for section in sections for change in section.rows[0].changes if change)
-        verdicts |= {change.word for change in changes if change.certainty is Certainty.SURE}
-        return verdicts | {row.word for part in self.parts for row in part.decisive}
+        """The classifications of all verdicts, decisive rows and sure changes of the cluster's outages."""
+        words: set[str] = set()
+        for part in self.parts:
+            words.update(row.word for row in part.judged)
+            words.update(row.word for row in part.decisive)
+            for section in part.failovers:
+                changes = section.rows[0].changes
+                words.update(change.word for change in changes if change and change.certainty is Certainty.SURE)
+        return words
 
     def to_json(self) -> dict[str, Any]:
         """The comparison as plain values, which `compare --json` prints."""
-        if (released := self.with_released_titles()) is not self:
+        released = self.with_released_titles()
+        if released is not self:
             return released.to_json()
-        bare = msgspec.structs.replace(
-            self,
-            points=(),
-            anomalies=(),
-            users=(),
-            failovers=(),
-            harms=(),
-            survival=(),
-            matched={},
-            names=None,
-            runs={},
-        )
-        plain: dict[str, Any] = msgspec.to_builtins(bare)
-        rows = (row for key in ("metrics", "groups", "labelled", "cells", "shift") for row in plain[key])
-        for row in (*rows, *plain["outages"].values()):
-            for key in row.keys() & {"spread", "spread_a", "spread_b"}:
-                row[key] = row[key] and OverSeeds(*row[key])._asdict()
+        notes = self.notes
         if self.points:
-            plain["notes"] = (*self.notes, "`metrics`, `judged` and `shift` mix several variants; `points` has each")
+            notes += ("`metrics`, `judged` and `shift` mix several variants; `points` has each",)
         return {
             "identical": self.identical,
             "differs": [{"path": difference.path, **difference.values} for difference in self.differs],
-            "metrics": plain["metrics"],
-            "groups": plain["groups"],
-            "labelled": plain["labelled"],
-            "cells": plain["cells"],
-            "outages": plain["outages"],
+            "metrics": tuple(map(_row_json, self.metrics)),
+            "groups": tuple(map(_row_json, self.groups)),
+            "labelled": tuple(map(_row_json, self.labelled)),
+            "cells": tuple(map(_row_json, self.cells)),
+            "outages": {letter: _row_json(outage) for letter, outage in self.outages.items()},
             "verdicts": self._verdicts(),
-            "sides": plain["sides"],
-            "judged": plain["judged"],
-            "shift": plain["shift"],
+            "sides": msgspec.to_builtins(self.sides),
+            "judged": msgspec.to_builtins(self.judged),
+            "shift": tuple(map(_row_json, self.shift)),
             "worse": self.worse,
-            "notes": plain["notes"],
-            "lost": plain["lost"],
-            "warnings": plain["warnings"],
-            "faults": plain["faults"],
+            "notes": notes,
+            "lost": self.lost,
+            "warnings": self.warnings,
+            "faults": self.faults,
             "points": [{"point": part.point, **part.to_json()} for part in self.points],
         }
 
@@ -371,5 +367,15 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         verdicts: dict[str, dict[str, Valid]] = {}
         for row in self.judged:
             if row.kind == "check":
-                verdicts.setdefault(row.name, {"a": row.a})[row.of] = row.b
+                verdict_by_letter = verdicts.setdefault(row.name, {"a": row.a})
+                verdict_by_letter[row.of] = row.b
         return verdicts
+
+
+def _row_json(row: MetricRow | ShiftRow | WorstOutage) -> dict[str, Any]:
+    """A row as plain values. Its spreads get the names of their fields, which msgspec drops from a named tuple."""
+    fields: dict[str, Any] = msgspec.to_builtins(row)
+    for key in ("spread", "spread_a", "spread_b"):
+        if fields.get(key):
+            fields[key] = OverSeeds(*fields[key])._asdict()
+    return fields

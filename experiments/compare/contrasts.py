@@ -1,6 +1,11 @@
-"""Reads one kind of figure from two cells of the table of harms, and words the difference."""
+"""Reads one kind of figure from two cells of the table of harms, and puts the difference into words.
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+A cell's content is a `Result`: the harms of one side in one row. It shows a phrase (`Shown`) on each topic, such as
+failed requests or an outage. A reader is a function for one kind of figure. It takes the results of the baseline and of
+a side, and returns their `Contrast`, or None if that figure is missing or would mislead.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
@@ -16,7 +21,7 @@ from splitbrain.experiments.harms.statements import topic_text
 from splitbrain.experiments.harms.table import usual_impact
 from splitbrain.experiments.harms.unanswered import Unanswered
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store.harms import Slot
+from splitbrain.experiments.store.harms import Outage, Slot
 from splitbrain.experiments.store.timeline import UserGroup
 
 NONE = "none"
@@ -25,122 +30,140 @@ ITEM_VERBS = {"lost": "loses", "doubled": "doubles", "overwritten": "overwrites"
 
 
 class Contrast(NamedTuple):
-    """A figure in the baseline's cell, `a`, and in a side's, `b`."""
+    """One figure in the baseline's cell and in a side's."""
 
     clause: str  # what the side does: `fails 53 requests, not 2`
     title: str  # of the figure: `failed requests`
-    text_a: str
-    text_b: str
-    size_a: float  # of the harm
-    size_b: float
+    baseline_text: str  # `2`
+    side_text: str  # `53`
+    baseline_harm: float  # the figure as a number; the higher, the worse
+    side_harm: float
 
 
 Reader: TypeAlias = Callable[[Result, Result], Contrast | None]
 
 
 def readers_of(finding: Finding) -> Sequence[Reader]:
-    """The figures that may show a finding, the plainest first."""
-    failed, refused = partial(_requests, "failed"), partial(_requests, "refused")
-    slow = partial(_phrase, "slow")
+    """The readers of the figures that may show a finding, the plainest figure first."""
+    failed = partial(_request_counts, "failed")
+    refused = partial(_request_counts, "refused")
+    slow = partial(_cell_phrases, "slow")
     match finding.measure:
         case measures.DOWNTIME | measures.SERVED:
-            return _throughput, _outage, failed, refused, slow
+            return [_throughputs, _outages, failed, refused, slow]
         case measures.ANSWERED:
-            return failed, refused
+            return [failed, refused]
         case measures.FAILED:
-            return (failed,)
+            return [failed]
         case measures.REFUSED:
-            return (refused,)
+            return [refused]
         case measures.FAILOVER:
-            return (_failover,)
+            return [_failover_times]
         case measures.MEDIAN:
-            return partial(_usual_latency, finding), _outage, slow
+            return [partial(_usual_latencies, finding), _outages, slow]
         case measures.THROUGHPUT if finding.when:
-            return _throughput, _outage, slow
+            return [_throughputs, _outages, slow]
         case measures.STALE:
-            return (partial(_phrase, "stale"),)
+            return [partial(_cell_phrases, "stale")]
     if finding.anomaly and finding.anomaly.stated:
-        return (partial(_items, finding.anomaly.stated),)
-    return ()
+        return [partial(_item_counts, finding.anomaly.stated)]
+    return []
 
 
-def _phrases(result: Result, slot: Slot) -> list[Shown]:
-    return [shown for shown in result.shown if shown.topic == slot and not shown.harm.is_unknown]
+def _request_counts(slot: Slot, baseline: Result, side: Result) -> Contrast | None:
+    """The number of failed or of refused requests: `fails 53 requests, not 2`."""
+    baseline_count, baseline_runs = _count_requests(baseline, slot)
+    side_count, side_runs = _count_requests(side, slot)
+    if _occurs_without_faults(slot, baseline, side) or abs(side_count - baseline_count) < words.FEW:
+        return None
+    baseline_text = f"{baseline_count:,}{baseline_runs}"
+    side_text = f"{side_count:,}{side_runs}"
+    clause = f"{VERBS[slot]} {counted(side_count, 'request')}{side_runs}, not {baseline_text}"
+    return Contrast(clause, f"{slot} requests", baseline_text, side_text, baseline_count, side_count)
 
 
-def _count(phrases: Sequence[Shown]) -> int:
-    return sum(shown.total for shown in phrases)
+def _count_requests(result: Result, slot: Slot) -> tuple[int, str]:
+    """How many requests of clients a cell shows as failed or refused, and `_in_some_runs` for those."""
+    phrases = [phrase for phrase in result.shown if phrase.topic == slot and not phrase.harm.is_unknown]
+    count = sum(phrase.total - failed_deliveries(phrase.harms) for phrase in phrases)
+    return count, _in_some_runs(result, phrases)
 
 
-def _count_of_clients(phrases: Sequence[Shown]) -> int:
-    return _count(phrases) - sum(failed_deliveries(shown.harms) for shown in phrases)
-
-
-def _in_runs(result: Result, phrases: Sequence[Shown]) -> str:
+def _in_some_runs(result: Result, phrases: Sequence[Shown]) -> str:
+    """A suffix such as ` in 2 of 5 runs` if only some runs have these phrases; otherwise empty."""
     return result.in_runs(phrases[0].runs) if phrases else ""
 
 
-def _is_usual(slot: Slot, *results: Result) -> bool:
-    """Whether a side has this harm without faults too. A fault's cell then has only what the fault added."""
-    return any(harm.slot == slot for result in results for harm in result.typical.impact.usual_harms)
+def _occurs_without_faults(slot: Slot, baseline: Result, side: Result) -> bool:
+    """Whether either side has this harm without faults too.
+
+    A fault's cell then has only what the fault added, so its figure can't be compared with the other side's.
+    """
+    usual_harms = (*baseline.typical.impact.usual_harms, *side.typical.impact.usual_harms)
+    return any(harm.slot == slot for harm in usual_harms)
 
 
-def _requests(slot: Slot, a: Result, b: Result) -> Contrast | None:
-    """The number of failed or of refused requests."""
-    old, new = _phrases(a, slot), _phrases(b, slot)
-    before, now = _count_of_clients(old), _count_of_clients(new)
-    if _is_usual(slot, a, b) or abs(now - before) < words.FEW:
+def _item_counts(stated: Stated, baseline: Result, side: Result) -> Contrast | None:
+    """The number of lost or doubled items of one kind, if both sides know it: `loses at least 7 writes, not 0`."""
+    baseline_phrases = [phrase for phrase in baseline.shown if stated_by(phrase.harm) == stated]
+    side_phrases = [phrase for phrase in side.shown if stated_by(phrase.harm) == stated]
+    if any(phrase.harm.is_unknown for phrase in (*baseline_phrases, *side_phrases)):
         return None
-    text_a, text_b = f"{before:,}{_in_runs(a, old)}", f"{now:,}{_in_runs(b, new)}"
-    clause = f"{VERBS[slot]} {counted(now, 'request')}{_in_runs(b, new)}, not {text_a}"
-    return Contrast(clause, f"{slot} requests", text_a, text_b, before, now)
-
-
-def _items(stated: Stated, a: Result, b: Result) -> Contrast | None:
-    """The number of lost or doubled items of one kind, if both sides know it."""
-    old, new = ([shown for shown in result.shown if stated_by(shown.harm) == stated] for result in (a, b))
-    if any(shown.harm.is_unknown for shown in (*old, *new)):
-        return None
+    baseline_count = sum(phrase.total for phrase in baseline_phrases)
+    side_count = sum(phrase.total for phrase in side_phrases)
+    baseline_text = _qualified(f"{baseline_count:,}", baseline, baseline_phrases)
+    side_text = _qualified(f"{side_count:,}", side, side_phrases)
     noun = f"concurrent {stated.item}" if stated.is_overwritten else stated.item
-    before, now = _count(old), _count(new)
-    text_a = f"{_bound(old)}{before:,}{_in_runs(a, old)}"
-    text_b = f"{_bound(new)}{now:,}{_in_runs(b, new)}"
-    clause = f"{ITEM_VERBS[stated.fate]} {_bound(new)}{counted(now, noun)}{_in_runs(b, new)}, not {text_a}"
-    return Contrast(clause, f"{stated.fate} {stated.item}s", text_a, text_b, before, now)
+    side_items = _qualified(counted(side_count, noun), side, side_phrases)
+    clause = f"{ITEM_VERBS[stated.fate]} {side_items}, not {baseline_text}"
+    return Contrast(clause, f"{stated.fate} {stated.item}s", baseline_text, side_text, baseline_count, side_count)
 
 
-def _bound(losses: Sequence[Shown]) -> str:
-    return "at least " if any(shown.harm.is_lower_bound for shown in losses) else ""
+def _qualified(amount: str, result: Result, phrases: Sequence[Shown]) -> str:
+    """An amount with the reservations that its phrases have: `at least 7 in 2 of 5 runs`."""
+    if any(phrase.harm.is_lower_bound for phrase in phrases):
+        amount = f"at least {amount}"
+    return amount + _in_some_runs(result, phrases)
 
 
-def _outage(a: Result, b: Result) -> Contrast | None:
-    """The time without answers, if the same users have one on both sides, or one side is unharmed."""
-    if a.is_usual or _is_usual("failed", a, b):
+def _outages(baseline: Result, side: Result) -> Contrast | None:
+    """The time without answers: `gives no answers in eu for 3 s, not 6 s`.
+
+    It can be compared if the same users have an outage on both sides, or if one side is unharmed.
+    """
+    if baseline.is_usual or _occurs_without_faults("failed", baseline, side):
         return None
-    old, new = _outage_in_all_runs(a), _outage_in_all_runs(b)
-    before, now = _length_text(old), _length_text(new)
-    if old and new and old.harm.users == new.harm.users:
-        outage, clause = new, f"gives no answers{_whom(new)} for {now}, not {before}"
-    elif new and not _is_harmed(a):
-        outage, clause = new, f"gives no answers{_whom(new)} for {now}"
-    elif old and not _is_harmed(b):
-        outage, clause = old, f"avoids {before} without answers{_whom(old)}"
+    baseline_outage, side_outage = _outage_in_all_runs(baseline), _outage_in_all_runs(side)
+    baseline_text, side_text = _length_text(baseline_outage), _length_text(side_outage)
+    if baseline_outage and side_outage and baseline_outage.harm.users == side_outage.harm.users:
+        whom = _whom_suffix(side_outage)
+        clause = f"gives no answers{whom} for {side_text}, not {baseline_text}"
+    elif side_outage and not _is_harmed(baseline):
+        whom = _whom_suffix(side_outage)
+        clause = f"gives no answers{whom} for {side_text}"
+    elif baseline_outage and not _is_harmed(side):
+        whom = _whom_suffix(baseline_outage)
+        clause = f"avoids {baseline_text} without answers{whom}"
     else:
         return None
-    old_ms, new_ms = old.length_ms if old else 0, new.length_ms if new else 0
-    return Contrast(clause, f"no answers{_whom(outage)}", before, now, old_ms, new_ms)
+    baseline_ms = baseline_outage.length_ms if baseline_outage else 0
+    side_ms = side_outage.length_ms if side_outage else 0
+    return Contrast(clause, f"no answers{whom}", baseline_text, side_text, baseline_ms, side_ms)
 
 
 def _outage_in_all_runs(result: Result) -> Unanswered | None:
-    shown = result.on("outage")
-    return Unanswered(shown.harm, shown) if shown and not shown.runs else None
+    phrase = result.on("outage")
+    if phrase is None or phrase.runs:  # `runs` is 0 if all runs have the phrase
+        return None
+    return Unanswered(phrase.harm, phrase)
 
 
 def _is_harmed(result: Result) -> bool:
     return bool(result.on("outage") or result.on("failed") or result.on("slow"))
 
 
-def _whom(outage: Unanswered) -> str:
+def _whom_suffix(outage: Unanswered) -> str:
+    """The users who got no answers, such as ` in eu`; empty if that is all of them."""
     return f" {outage.whom}" if outage.whom else ""
 
 
@@ -151,89 +174,118 @@ def _length_text(outage: Unanswered | None) -> str:
     return f"at least {length}" if outage.harm.lasts_to_end else length
 
 
-def _failover(a: Result, b: Result) -> Contrast | None:
-    """The time to a new leader of the same service."""
-    old = next((outage for outage in a.outages if outage.is_failover), None)
-    new = next((outage for outage in b.outages if outage.is_failover), None)
-    if not old or not new or old.service != new.service:
+def _failover_times(baseline: Result, side: Result) -> Contrast | None:
+    """The time to a new leader, if the same service elected one on both sides."""
+    baseline_failover, side_failover = _first_failover(baseline), _first_failover(side)
+    if not baseline_failover or not side_failover or baseline_failover.service != side_failover.service:
         return None
-    before, now = words.length_text(old.length_ms), words.length_text(new.length_ms)
-    clause = f"has a {cause_words.outage_text(new)}, not {before}"
-    return Contrast(clause, "time to a new leader", before, now, old.length_ms, new.length_ms)
+    baseline_ms, side_ms = baseline_failover.length_ms, side_failover.length_ms
+    baseline_text, side_text = words.length_text(baseline_ms), words.length_text(side_ms)
+    clause = f"has a {cause_words.outage_text(side_failover)}, not {baseline_text}"
+    return Contrast(clause, "time to a new leader", baseline_text, side_text, baseline_ms, side_ms)
 
 
-def _throughput(a: Result, b: Result) -> Contrast | None:
-    """That of a closed loop, if it fell on both sides. It includes their failures and outages."""
-    old, new = a.on("slow"), b.on("slow")
-    if not (old and new and has_less_throughput(old.harm) and has_less_throughput(new.harm)):
-        return None
-    before, now = topic_text(a, old), topic_text(b, new)
-    return Contrast(f"has {now}, not {before}", "throughput", before, now, severity(old.harm), severity(new.harm))
+def _first_failover(result: Result) -> Outage | None:
+    return next((outage for outage in result.outages if outage.is_failover), None)
 
 
-def _phrase(slot: Slot, a: Result, b: Result) -> Contrast | None:
-    """Slow or stale answers in the words of their cells."""
-    old, new = a.on(slot), b.on(slot)
-    if not any(shown and shown.harm.count >= words.FEW for shown in (old, new)):
+def _throughputs(baseline: Result, side: Result) -> Contrast | None:
+    """The throughput of a closed loop, if it fell on both sides. This figure includes their failures and outages."""
+    baseline_phrase, side_phrase = baseline.on("slow"), side.on("slow")
+    if not baseline_phrase or not side_phrase:
         return None
-    if not a.is_usual and _is_usual(slot, a, b):
+    if not has_less_throughput(baseline_phrase.harm) or not has_less_throughput(side_phrase.harm):
         return None
-    less_harmed = a if _weight(old) < _weight(new) else b
+    baseline_text, side_text = topic_text(baseline, baseline_phrase), topic_text(side, side_phrase)
+    baseline_harm, side_harm = severity(baseline_phrase.harm), severity(side_phrase.harm)
+    clause = f"has {side_text}, not {baseline_text}"
+    return Contrast(clause, "throughput", baseline_text, side_text, baseline_harm, side_harm)
+
+
+def _cell_phrases(slot: Slot, baseline: Result, side: Result) -> Contrast | None:
+    """Slow or stale answers, in the very words of their cells."""
+    baseline_phrase, side_phrase = baseline.on(slot), side.on(slot)
+    if not any(phrase and phrase.harm.count >= words.FEW for phrase in (baseline_phrase, side_phrase)):
+        return None
+    if not baseline.is_usual and _occurs_without_faults(slot, baseline, side):
+        return None
+    baseline_harm, side_harm = _size_of_harm(baseline_phrase), _size_of_harm(side_phrase)
+    less_harmed = baseline if baseline_harm < side_harm else side
     if slot == "slow" and (less_harmed.on("failed") or less_harmed.on("outage")):
         return None  # a side that gives no answers instead is not faster
-    before, now = _harm_text(a, old), _harm_text(b, new)
-    if old and new:
-        clause = f"has {now}, not {before}"
-    elif new:
-        clause = f"has {now}"
+
+    baseline_text = topic_text(baseline, baseline_phrase) if baseline_phrase else NONE
+    side_text = topic_text(side, side_phrase) if side_phrase else NONE
+    if baseline_phrase and side_phrase:
+        clause = f"has {side_text}, not {baseline_text}"
+    elif side_phrase:
+        clause = f"has {side_text}"
     else:
-        clause = f"avoids having {before}"
-    return Contrast(clause, f"{slot} answers", before, now, _weight(old), _weight(new))
+        clause = f"avoids having {baseline_text}"
+    return Contrast(clause, f"{slot} answers", baseline_text, side_text, baseline_harm, side_harm)
 
 
-def _weight(shown: Shown | None) -> float:
-    """The number of its requests, times their latency if they are slow."""
-    return shown.harm.count * (shown.harm.wait_ms or 1) if shown else 0
+def _size_of_harm(phrase: Shown | None) -> float:
+    """The number of a phrase's requests, times their latency if they are slow."""
+    if phrase is None:
+        return 0
+    return phrase.harm.count * (phrase.harm.wait_ms or 1)
 
 
-def _harm_text(result: Result, shown: Shown | None) -> str:
-    return topic_text(result, shown) if shown else NONE
-
-
-def _usual_latency(finding: Finding, a: Result, b: Result) -> Contrast | None:
-    """The medians without faults, of the calls that moved by at least half of the finding in every region."""
-    finding_old_ms, finding_new_ms = finding.values
-    if not (a.is_usual and finding_old_ms and finding_new_ms):
+def _usual_latencies(finding: Finding, baseline: Result, side: Result) -> Contrast | None:
+    """The median latency without faults, of the users for whom it moved: `answers reads in 1.4 ms, not 360 ms`."""
+    found_baseline_ms, found_side_ms = finding.values
+    if not baseline.is_usual or not found_baseline_ms or not found_side_ms:
         return None
-    old_ms, new_ms = dict(usual_impact(a).usual_waits_ms), dict(usual_impact(b).usual_waits_ms)
-    level = measures.MEDIAN.level
-    levels = level(finding_new_ms) - level(finding_old_ms)
-    shared = [group for group in new_ms if group in old_ms]
-    unmoved_calls = set()
-    for group in shared:
-        if (level(new_ms[group]) - level(old_ms[group])) * levels < levels**2 / 2:
-            unmoved_calls.add(_call(group))
-    moved = [group for group in shared if _call(group) not in unmoved_calls]
-    if not moved:
+    baseline_waits_ms = dict(usual_impact(baseline).usual_waits_ms)
+    side_waits_ms = dict(usual_impact(side).usual_waits_ms)
+    groups = _groups_that_moved(baseline_waits_ms, side_waits_ms, _levels_moved(found_baseline_ms, found_side_ms))
+    if not groups:
         return None
-    before_ms, now_ms = list(_range_ends_ms(old_ms, moved)), list(_range_ends_ms(new_ms, moved))
-    before, now = words.range_text(before_ms), words.range_text(now_ms)
-    whom = " ".join(filter(None, words.whom(moved, new_ms)))
+
+    baseline_ends_ms = _range_ends_ms(baseline_waits_ms, groups)
+    side_ends_ms = _range_ends_ms(side_waits_ms, groups)
+    baseline_text, side_text = words.range_text(baseline_ends_ms), words.range_text(side_ends_ms)
+    whom = " ".join(text for text in words.whom(groups, side_waits_ms) if text)
     if whom:
-        clause, title = f"answers {whom} in {now}, not {before}", f"latency of {whom}"
+        title = f"latency of {whom}"
+        clause = f"answers {whom} in {side_text}, not {baseline_text}"
     else:
-        clause, title = f"answers in {now}, not {before}", "latency"
-    return Contrast(clause, title, before, now, sum(before_ms), sum(now_ms))
+        title = "latency"
+        clause = f"answers in {side_text}, not {baseline_text}"
+    return Contrast(clause, title, baseline_text, side_text, sum(baseline_ends_ms), sum(side_ends_ms))
+
+
+def _levels_moved(baseline_ms: float, side_ms: float) -> float:
+    """The change of a median latency on the scale of `measures.py`; positive if the side is slower."""
+    return measures.MEDIAN.level(side_ms) - measures.MEDIAN.level(baseline_ms)
+
+
+def _groups_that_moved(
+    baseline_waits_ms: Mapping[UserGroup, float], side_waits_ms: Mapping[UserGroup, float], found_levels: float
+) -> list[UserGroup]:
+    """The users of each call whose latency moved as in the finding, by at least half as much, in every region."""
+    shared_groups = [group for group in side_waits_ms if group in baseline_waits_ms]
+    unmoved_calls = set()
+    for group in shared_groups:
+        levels = _levels_moved(baseline_waits_ms[group], side_waits_ms[group])
+        # This is `levels / found_levels < 1 / 2`, in a form that allows `found_levels` to be 0.
+        if levels * found_levels < found_levels**2 / 2:
+            unmoved_calls.add(_call(group))
+    return [group for group in shared_groups if _call(group) not in unmoved_calls]
 
 
 def _call(group: UserGroup) -> tuple[str, str]:
+    """What a group of users requests, whatever its region."""
     return group.workload, group.function
 
 
-def _range_ends_ms(waits_ms: Mapping[UserGroup, float], groups: Sequence[UserGroup]) -> Iterator[float]:
-    """For each call, the ends of its range over the regions. As in a cell, a narrow range has only its upper end."""
+def _range_ends_ms(waits_ms: Mapping[UserGroup, float], groups: Sequence[UserGroup]) -> list[float]:
+    """For each call, both ends of its range over the regions. As in a cell, a narrow range shrinks to its upper end."""
+    ends_ms: list[float] = []
     for call in dict.fromkeys(map(_call, groups)):
-        of_call_ms = [waits_ms[group] for group in groups if _call(group) == call]
-        low_ms, high_ms = min(of_call_ms), max(of_call_ms)
-        yield low_ms if high_ms >= words.APART * low_ms else high_ms
-        yield high_ms
+        call_waits_ms = [waits_ms[group] for group in groups if _call(group) == call]
+        low_ms, high_ms = min(call_waits_ms), max(call_waits_ms)
+        is_wide = high_ms >= words.APART * low_ms
+        ends_ms += [low_ms, high_ms] if is_wide else [high_ms, high_ms]
+    return ends_ms

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow
 from splitbrain.experiments.compare.estimate import FEWEST
 from splitbrain.experiments.compare.findings import findings_of, judged_title
 from splitbrain.experiments.compare.measures import MEDIAN, TAIL, THROUGHPUT
@@ -20,79 +20,121 @@ ONE_SEED = "one seed can't show the noise; run with --repeat 8"
 def doubt_of(comparison: Comparison, *, with_seeds: bool = True) -> str:
     """The gravest doubt; empty if there is none. `with_seeds`: a lack of seeds counts too."""
     pairs = comparison.tables
-    voting = [row for part, of in pairs for row in part.shown if row.of == of and row.votes]
-    if any(of in part.due_to_lag for part, of in pairs):
+    if any(letter in part.due_to_lag for part, letter in pairs):
         return DUE_TO_LAG
-    if any(row.word == "unknown" for row in voting):
+    if any(_has_unknown_metric(part, letter) for part, letter in pairs):
         return TOO_SMALL
-    if any(has_few_requests(*pair) for pair in pairs):
+    if any(has_few_requests(part, letter) for part, letter in pairs):
         return FEW_REQUESTS
-    if unsure := [(part, row) for part, of in pairs for row in part.judged if row.of == of and row.note]:
-        return _on_verdict(*unsure[0])
-    if by_leader := next(filter(None, (_first_leaders(*pair) for pair in pairs)), ""):
-        return by_leader
-    if not with_seeds:
-        return ""
-    if undecided := [row for part, of in pairs for row in part.voting if row.of == of and row.word in UNDECIDED]:
-        return _why_open(undecided)
-    return next(filter(None, (_doubt_on_users(*pair) for pair in pairs)), "")
+    for part, letter in pairs:
+        if doubt := _doubt_on_checks(part, letter):
+            return doubt
+    for part, letter in pairs:
+        if doubt := _doubt_on_first_leaders(part, letter):
+            return doubt
+    return _doubt_on_seeds(pairs) if with_seeds else ""
 
 
-def has_few_requests(part: Comparison, of: str) -> bool:
+def has_few_requests(part: Comparison, letter: str) -> bool:
     """Whether a side or the baseline sent too little during a fault to show its harm. Identical runs need no more."""
-    sides = (side for side in part.sides if side.letter in ("a", of))
-    return not part.identical and any(one.kind == "failed" and one.is_unknown for side in sides for one in side.harms)
+    if part.identical:
+        return False
+    for side in part.sides:
+        if side.letter in ("a", letter) and any(harm.kind == "failed" and harm.is_unknown for harm in side.harms):
+            return True
+    return False
 
 
-def lacks_seeds(part: Comparison, of: str) -> bool:
+def lacks_seeds(part: Comparison, letter: str) -> bool:
     """Whether the seeds are too few to decide what a side's users saw."""
-    return lacks_intervals(part, of) or bool(part.undecided.get(of, Undecided()).titles)
+    return lacks_intervals(part, letter) or bool(part.undecided.get(letter, Undecided()).titles)
 
 
-def lacks_intervals(part: Comparison, of: str) -> bool:
+def lacks_intervals(part: Comparison, letter: str) -> bool:
     """Whether a side's users are judged, with too few seeds to estimate any noise."""
-    seeds = min(len(set(side.seeds)) for side in part.sides if side.letter in ("a", of))
-    differs = not part.identical and any(row.word != "identical" for row in part.shown if row.of == of)
-    return bool(part.users) and seeds < FEWEST and differs
+    differs = not part.identical and any(row.word != "identical" for row in part.shown if row.of == letter)
+    return bool(part.users) and fewest_seeds(part, letter) < FEWEST and differs
 
 
-def _on_verdict(part: Comparison, row: JudgedRow) -> str:
-    """A check or an expectation whose change does not count."""
-    side, letter = ("b", row.of) if row.b is False else ("a", "a")
-    return f"{judged_title(row)} {judgement(row, side)} on {part.title(letter)}, which {row.note}"
+def fewest_seeds(comparison: Comparison, letter: str) -> int:
+    """The number of seeds of a side or of the baseline, whichever has fewer."""
+    return min(len(set(side.seeds)) for side in comparison.sides if side.letter in ("a", letter))
 
 
-def _first_leaders(part: Comparison, of: str) -> str:
+def _has_unknown_metric(part: Comparison, letter: str) -> bool:
+    return any(row.of == letter and row.votes and row.word == "unknown" for row in part.shown)
+
+
+def _doubt_on_checks(part: Comparison, letter: str) -> str:
+    """The first check or expectation whose change does not count: `check x failed on new, which may be chance`."""
+    for row in part.judged:
+        if row.of != letter or not row.note:
+            continue
+        if row.b is False:
+            result = f"{judgement(row, 'b')} on {part.title(letter)}"
+        else:
+            result = f"{judgement(row, 'a')} on {part.title('a')}"
+        return f"{judged_title(row)} {result}, which {row.note}"
+    return ""
+
+
+def _doubt_on_first_leaders(part: Comparison, letter: str) -> str:
     """The doubt on a side whose speed differs, and whose first leader never fell where the baseline's did."""
-    a, b = (part.first_leaders.get(letter, ()) for letter in ("a", of))
-    measures = (finding.measure for finding in findings_of(part, of))
-    if not (a and b and set(a).isdisjoint(b)) or {MEDIAN, TAIL, THROUGHPUT}.isdisjoint(measures):
+    baseline_regions = part.first_leaders.get("a", ())
+    side_regions = part.first_leaders.get(letter, ())
+    if not baseline_regions or not side_regions or set(baseline_regions) & set(side_regions):
         return ""
-    regions = f"{listed(b)} ({part.title('a')}: {listed(a)})"
+    if not any(finding.measure in (MEDIAN, TAIL, THROUGHPUT) for finding in findings_of(part, letter)):
+        return ""
+    regions = f"{listed(side_regions)} ({part.title('a')}: {listed(baseline_regions)})"
     return f"the first leader fell in {regions}, which changes the latency; set `first_leader`"
 
 
-def _doubt_on_users(part: Comparison, of: str) -> str:
-    found = [one for one in findings_of(part, of) if one.measure]
-    sure = {one.word for one in found if one.is_confirmed}
-    unsure = [one.title for one in found if one.word not in sure]
-    if not (unsure or lacks_seeds(part, of)):
+def _doubt_on_seeds(pairs: Sequence[tuple[Comparison, str]]) -> str:
+    """What the seeds can't decide: the voting metrics, or else what the users of some side saw."""
+    undecided_rows: list[MetricRow] = []
+    for part, letter in pairs:
+        undecided_rows += [row for row in part.voting if row.of == letter and row.word in UNDECIDED]
+    if undecided_rows:
+        return _why_undecided(undecided_rows)
+    for part, letter in pairs:
+        if doubt := _doubt_on_users(part, letter):
+            return doubt
+    return ""
+
+
+def _doubt_on_users(part: Comparison, letter: str) -> str:
+    """Why the seeds can't decide what a side's users saw; empty if they can."""
+    findings = [finding for finding in findings_of(part, letter) if finding.measure]
+    # A possible change raises no doubt if another one in the same direction is confirmed.
+    confirmed_words = {finding.word for finding in findings if finding.is_confirmed}
+    unsure_titles = [finding.title for finding in findings if finding.word not in confirmed_words]
+    if not unsure_titles and not lacks_seeds(part, letter):
         return ""
     if any(len(set(side.seeds)) == 1 for side in part.sides):
         return ONE_SEED
-    if by_leader := [row for row in part.shown if row.of == of and row.depends_on_leader and row.word in UNDECIDED]:
-        return _why_open(by_leader)
-    titles = list(dict.fromkeys((*unsure, *part.undecided[of].titles)))
+    undecided_rows = [row for row in part.shown if row.of == letter and row.word in UNDECIDED]
+    if due_to_leader := [row for row in undecided_rows if row.depends_on_leader]:
+        return _why_undecided(due_to_leader)
+    titles = list(dict.fromkeys((*unsure_titles, *part.undecided[letter].titles)))
     return f"more seeds are needed for {listed(titles, most=2)}" if titles else "more seeds are needed"
 
 
-def _why_open(rows: Sequence[MetricRow]) -> str:
-    titles = list(dict.fromkeys(title_of(row.name) for row in rows))
-    which = listed(titles) if len(titles) <= 2 else counted(len(titles), "metric")
+def _why_undecided(rows: Sequence[MetricRow]) -> str:
+    """Why the seeds can't decide these metrics, such as `more seeds are needed for latency p99`."""
     if all(row.word == "no noise estimate" for row in rows):
         return ONE_SEED
-    if by_leader := [row for row in rows if row.depends_on_leader and not row.looks]:
-        partly = "partly " * (by_leader != rows)
-        return f"the seeds can't decide {which}, {partly}because their first leaders are in different regions"
-    is_hopeless = all(row.p is not None and not 0 < (row.needed or 0) <= MOST_SEEDS for row in rows)
-    return f"the seeds vary too much to decide {which}" if is_hopeless else f"more seeds are needed for {which}"
+    titles = list(dict.fromkeys(title_of(row.name) for row in rows))
+    metrics = listed(titles) if len(titles) <= 2 else counted(len(titles), "metric")
+    due_to_leader = [row for row in rows if row.depends_on_leader and not row.looks]
+    if due_to_leader:
+        because = "because" if len(due_to_leader) == len(rows) else "partly because"
+        return f"the seeds can't decide {metrics}, {because} their first leaders are in different regions"
+    if any(_more_seeds_may_decide(row) for row in rows):
+        return f"more seeds are needed for {metrics}"
+    return f"the seeds vary too much to decide {metrics}"
+
+
+def _more_seeds_may_decide(row: MetricRow) -> bool:
+    """Whether a metric had too few seeds for a test, or needs a number of them that is worth suggesting."""
+    return row.p is None or (row.needed is not None and 0 < row.needed <= MOST_SEEDS)

@@ -1,4 +1,7 @@
-"""A change of one side against the baseline, in one form for checks, metrics and users."""
+"""A finding: a change of one side against the baseline, in one form for checks, metrics and what users saw.
+
+Sides are named by their letters, and the baseline is `a`.
+"""
 
 from collections.abc import Mapping
 from math import isfinite
@@ -10,39 +13,39 @@ from splitbrain.experiments.compare.user_changes import Certainty
 
 
 class Quote(NamedTuple):
-    """A finding in the words and figures of a row of the table of harms."""
+    """A finding in the words and figures of a row of the table of harms, so that a reader can find it there."""
 
-    clause: str  # `gives no answers for 3 s, not 6 s (kill)`
+    clause: str  # for a sentence: `gives no answers for 3 s, not 6 s (kill)`
     title: str  # for a row that has only these figures: `no answers (kill)`
     texts: Mapping[str, str]  # the figures of the baseline and of the side, by letter
-    is_in_cells: bool = False  # whether the cells spell them out
-    is_of_failure: bool = False  # whether a long table may shorten those cells to captions
+    is_in_cells: bool = False  # whether the texts of the row's cells contain these figures
+    is_of_failure: bool = False  # whether the row is that of a fault, whose cells a long table may shorten to captions
 
 
 class Finding(NamedTuple):
-    """What a test found."""
+    """A change that a test found."""
 
-    word: str  # one of CHANGES
+    word: str  # worse, better or changed
     certainty: Certainty
     kind: Literal["check", "expect", "metric", "users"]
     name: str  # of the check, the expectation, the metric or the measure
     title: str  # that name for people
-    texts: Mapping[str, str]  # the value of each side, by its letter; of downtime, the share served
+    texts: Mapping[str, str]  # each side's value, by letter; a downtime is given as the share of requests served
     values: tuple[float | None, ...]  # the baseline's median and this side's; of a check, the runs that fail it
     point: str = ""  # the scenario, variant or matrix point, if the sides share several
-    measure: Measure | None = None  # of users
-    anomaly: AnomalyKind | None = None  # if it counts one
+    measure: Measure | None = None  # what was measured, if the kind is `users`
+    anomaly: AnomalyKind | None = None  # what the metric counts, if that should never happen
     users: str = ""  # `reads from eu-west-1`; empty for all
     when: str = ""  # `during crash (5 to 10 s)`; empty for the whole run
-    size: float = 0.0  # the levels that the measure moved, times the share of requests concerned
-    has_others: bool = False  # whether it moved the same way for further users
-    quote: Quote | None = None  # if a row of the table of harms shows it
+    size: float = 0.0  # the levels that the measure moved (see `measures.py`), times the share of requests concerned
+    has_others: bool = False  # whether the measure moved the same way for further users
+    quote: Quote | None = None  # if a row of the table of harms shows the change
     is_calm: bool = False  # whether its runs have no faults
-    is_unearned: bool = False  # whether it favours a side that was spared a step
+    is_unearned: bool = False  # whether it favours a side that was spared a step of the faults
 
     @property
     def is_confirmed(self) -> bool:
-        """Whether it counts in a gate."""
+        """Whether it is at least probable. Only then does it count in a gate."""
         return self.certainty > Certainty.POSSIBLE
 
     @property
@@ -51,28 +54,47 @@ class Finding(NamedTuple):
         return self.kind == "check" or self.anomaly is not None
 
     @property
+    def metric(self) -> str:
+        """The name of the metric that changed, with any labels; empty if the finding is of another kind."""
+        return self.name if self.kind == "metric" else ""
+
+    @property
     def subject(self) -> str:
-        """The title of its `texts`."""
+        """The title of the values in `texts`. It differs from `title` only for a downtime."""
         return SERVED.title if self.measure is DOWNTIME else self.title
 
     @property
     def label(self) -> str:
-        """`latency p99, reads from eu-west-1, during crash (5 to 10 s)`."""
-        return ", ".join(filter(None, (self.subject, self.users, self.point, self.when)))
+        """What changed, for whom, where and when: `latency p99, reads from eu-west-1, during crash (5 to 10 s)`."""
+        return ", ".join(text for text in (self.subject, self.users, self.point, self.when) if text)
 
     @property
     def rank(self) -> tuple[bool, bool, float, float, str]:
-        """Sorts confirmed findings first; among them checks and anomalies; and then the largest."""
-        a, b = (value or 0 for value in self.values)
-        difference = 0 if self.measure else abs(b - a)
+        """A key that sorts confirmed findings first; among them checks and anomalies; and then the largest."""
+        baseline_value, side_value = self.values
+        # A finding on users has a `size` instead, which can be compared between measures.
+        difference = 0 if self.measure else abs((side_value or 0) - (baseline_value or 0))
         return not self.is_confirmed, not self.is_of_safety, -self.size, -difference, self.label
 
-    def has_figures(self, of: str) -> bool:
+    def has_figures(self, letter: str) -> bool:
         """Whether a sentence has figures to quote that differ between the baseline and the side with this letter."""
-        return self.quote is not None or self.texts.get("a") != self.texts.get(of)
+        return self.quote is not None or self.texts.get("a") != self.texts.get(letter)
 
     def to_json(self) -> dict[str, Any]:
-        """Plain values. The latency of requests that got no answer is None."""
-        a, b = (value if value is not None and isfinite(value) else None for value in self.values)
-        place = {"users": self.users, "point": self.point, "when": self.when}
-        return {"kind": self.kind, "name": self.name, **place, "certainty": self.certainty.name.lower(), "a": a, "b": b}
+        """The finding as plain values."""
+        baseline_value, side_value = self.values
+        return {
+            "kind": self.kind,
+            "name": self.name,
+            "users": self.users,
+            "point": self.point,
+            "when": self.when,
+            "certainty": self.certainty.name.lower(),
+            "a": _finite_or_none(baseline_value),
+            "b": _finite_or_none(side_value),
+        }
+
+
+def _finite_or_none(value: float | None) -> float | None:
+    """The latency of requests that got no answer is infinite, which JSON can't hold."""
+    return value if value is not None and isfinite(value) else None

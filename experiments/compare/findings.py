@@ -1,4 +1,9 @@
-"""The changes that the tests found in one part of a comparison."""
+"""Collects the changes that the tests found for one side in one part of a comparison, each as a `Finding`.
+
+A part is the comparison at one scenario, variant or matrix point. A side is named by its letter; the baseline is `a`.
+Findings come from checks and expectations, from anomalies such as lost writes, from the metrics that vote (that is,
+enter the verdict), and from what the users saw.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
@@ -15,28 +20,42 @@ from splitbrain.experiments.overview.expectations import expectation_words
 from splitbrain.experiments.overview.readings import LOST
 
 
-def findings_of(part: Comparison, of: str) -> list[Finding]:
-    """Each check, expectation, anomaly and voting metric that changed, and the main gain and loss of each measure."""
-    of_users = with_new_harms(list(findings_on_users(part, of)), part, of)
-    findings = [*_of_verdicts(part, of), *_of_anomalies(part, of), *_of_metrics(part, of), *of_users]
-    runs = part.matched.get(of)
-    is_calm = runs is not None and not any(run.plan.chaos for run in (*runs.a, *runs.b))
-    unearned = _unearned_words(part, of)
-    return [finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned) for finding in findings]
+def findings_of(part: Comparison, letter: str) -> tuple[Finding, ...]:
+    """All changes of a side against the baseline. They are computed once for each part."""
+    if letter not in part.findings_cache:
+        part.findings_cache[letter] = _collect_findings(part, letter)
+    return part.findings_cache[letter]
 
 
-def _unearned_words(part: Comparison, of: str) -> set[str]:
-    """`better` if the side was spared a step, and `worse` if the baseline was."""
+def _collect_findings(part: Comparison, letter: str) -> tuple[Finding, ...]:
+    findings: list[Finding] = []
+    findings += _findings_on_checks(part, letter)
+    findings += _findings_on_anomalies(part, letter)
+    findings += _findings_on_metrics(part, letter)
+    findings += with_new_harms(list(findings_on_users(part, letter)), part, letter)
+
+    pair = part.matched.get(letter)
+    is_calm = pair is not None and not any(run.plan.chaos for run in (*pair.a, *pair.b))
+    unearned_words = _unearned_words(part, letter)
+    return tuple(finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned_words) for finding in findings)
+
+
+def _unearned_words(part: Comparison, letter: str) -> set[str]:
+    """The directions of change that may be due only to a step of the faults that one of the two sides was spared.
+
+    A side that was spared a step looks `better`. If the baseline was spared one, the side looks `worse`.
+    """
     words = set()
     for spared in part.spared:
-        if spared.of == of:
-            words.add("better" if spared.side == of else "worse")
+        if spared.of == letter:
+            words.add("better" if spared.side == letter else "worse")
     return words
 
 
-def _of_verdicts(part: Comparison, of: str) -> Iterator[Finding]:
+def _findings_on_checks(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each check and each expectation whose result changed."""
     for row in part.judged:
-        if row.of == of and row.word in CHANGES:
+        if row.of == letter and row.word in CHANGES:
             yield Finding(
                 word=row.word,
                 certainty=Certainty.SURE,
@@ -49,32 +68,44 @@ def _of_verdicts(part: Comparison, of: str) -> Iterator[Finding]:
             )
 
 
-def _of_metrics(part: Comparison, of: str) -> Iterator[Finding]:
-    of_anomalies = [row for _, row in part.anomalies]
-    for row in part.shown:
-        if row.of == of and _has_changed(row) and row not in of_anomalies:
-            yield _finding(part, row, metric_title(part, row), metric_texts(part, row), anomaly_of_metric(row.name))
-
-
-def _of_anomalies(part: Comparison, of: str) -> Iterator[Finding]:
+def _findings_on_anomalies(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each anomaly whose count changed."""
     for anomaly, row in part.anomalies:
-        if row.of == of and _has_changed(row):
-            runs = part.matched[of].b if (row.looks or row.word) == "worse" else part.matched[of].a
-            has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs)
-            rows = [other.row for other in part.anomalies if other.anomaly == anomaly]
-            texts = _texts(rows, partial(format_value, unit="count"))
-            yield _finding(part, row, anomaly.title if has_proof else metric_title(part, row), texts, anomaly)
+        if row.of != letter or not _is_voting_change(row):
+            continue
+        pair = part.matched[letter]
+        runs_of_worse_side = pair.b if _likely_word(row) == "worse" else pair.a
+        # Without a proof the count is that of a metric, whose title is more cautious: `lost or lagging writes`.
+        has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs_of_worse_side)
+        title = anomaly.title if has_proof else metric_title(part, row)
+        rows_of_all_sides = [other.row for other in part.anomalies if other.anomaly == anomaly]
+        texts = _value_texts(rows_of_all_sides, partial(format_value, unit="count"))
+        yield _finding_on_row(part, row, title, texts, anomaly)
 
 
-def _has_changed(row: MetricRow) -> bool:
-    return row.votes and (row.looks or row.word) in CHANGES
+def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each voting metric that changed, unless it already has one as an anomaly."""
+    anomaly_rows = [row for _, row in part.anomalies]
+    for row in part.shown:
+        if row.of == letter and _is_voting_change(row) and row not in anomaly_rows:
+            title, texts = metric_title(part, row), metric_texts(part, row)
+            yield _finding_on_row(part, row, title, texts, anomaly_of_metric(row.name))
 
 
-def _finding(
+def _likely_word(row: MetricRow) -> str:
+    """A row's classification. A large change that the seeds can't confirm counts as what it looks like."""
+    return row.looks or row.word
+
+
+def _is_voting_change(row: MetricRow) -> bool:
+    return row.votes and _likely_word(row) in CHANGES
+
+
+def _finding_on_row(
     part: Comparison, row: MetricRow, title: str, texts: dict[str, str], anomaly: AnomalyKind | None
 ) -> Finding:
     return Finding(
-        word=row.looks or row.word,
+        word=_likely_word(row),
         certainty=Certainty.PROBABLE if row.looks else Certainty.SURE,
         kind="metric",
         name=row.name,
@@ -87,20 +118,21 @@ def _finding(
 
 
 def judged_title(row: JudgedRow) -> str:
+    """The title of a check, such as `check linearizable`, or an expectation in words."""
     return f"check {row.name}" if row.kind == "check" else expectation_words(row.name)
 
 
 def judged_texts(part: Comparison, row: JudgedRow) -> dict[str, str]:
-    """Each side's result of a check or an expectation."""
+    """By letter, each side's result of a check or an expectation: `passed in 8 of 8`."""
     texts = {"a": judgement(row, "a")}
     for other in part.judged:
-        if (other.name, other.kind) == (row.name, row.kind):
+        if other.name == row.name and other.kind == row.kind:
             texts[other.of] = judgement(other, "b")
     return texts
 
 
 def metric_title(part: Comparison, row: MetricRow) -> str:
-    """Without final reads, lost writes may only lag."""
+    """A metric's name for people. That of lost writes says if they may only lag, as they may without final reads."""
     if row.name == LOST:
         for other in part.metrics:
             if other.name == f"{LOST}_is_bound" and (other.a or other.b):
@@ -109,35 +141,46 @@ def metric_title(part: Comparison, row: MetricRow) -> str:
 
 
 def metric_texts(part: Comparison, row: MetricRow) -> dict[str, str]:
-    """Each side's value of a metric, with as many digits as its changes need."""
-    return _texts([other for other in part.metrics if other.name == row.name], partial(short_value, row.name))
+    """By letter, each side's value of a metric: `360 ms`."""
+    rows_of_all_sides = [other for other in part.metrics if other.name == row.name]
+    return _value_texts(rows_of_all_sides, partial(short_value, row.name))
 
 
-def _texts(rows: Sequence[MetricRow], text: Callable[[float], str]) -> dict[str, str]:
-    """Given the rows of all sides for one metric."""
-    changed = [other for other in rows if (other.looks or other.word) in CHANGES]
-    spreads = {"a": rows[0].spread_a} | {other.of: other.spread_b for other in rows}
-    as_range = any(other.medians_disagree or other.a == other.b for other in changed)
-    texts = side_texts(spreads, text, as_range=as_range)
-    if any(texts.get(other.of) == texts.get("a") for other in changed):
-        return side_texts(spreads, partial(format_value, unit=rows[0].unit), as_range=as_range)
+def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]) -> dict[str, str]:
+    """By letter, each side's value of one metric, in a form in which a reader can see each change.
+
+    That is the median in few digits if possible. If the medians don't show a change, the ranges over the seeds are
+    given. If rounding hides it, more digits are.
+    """
+    spreads = {"a": rows[0].spread_a}
+    for row in rows:
+        spreads[row.of] = row.spread_b
+    changed_rows = [row for row in rows if _likely_word(row) in CHANGES]
+    medians_hide_change = any(row.medians_disagree or row.a == row.b for row in changed_rows)
+    texts = side_texts(spreads, format_short, as_range=medians_hide_change)
+    rounding_hides_change = any(texts.get(row.of) == texts.get("a") for row in changed_rows)
+    if rounding_hides_change:
+        return side_texts(spreads, partial(format_value, unit=rows[0].unit), as_range=medians_hide_change)
     return texts
 
 
-def direction_of_changes(found: Sequence[Finding]) -> str:
-    """Empty unless some change is at least probable."""
-    surest = dict.fromkeys(CHANGES, Certainty.POSSIBLE)
-    for word in surest:
-        surest[word] = max((finding.certainty for finding in found if finding.word == word), default=surest[word])
-    directions = {
-        "a trade-off": min(surest["worse"], surest["better"]),
-        "worse": surest["worse"],
-        "better": surest["better"],
-        "different": surest["changed"],
+def direction_of_changes(findings: Sequence[Finding]) -> str:
+    """Some findings in a word or two, such as `probably worse`; empty unless some change is at least probable."""
+    worse = _highest_certainty(findings, "worse")
+    better = _highest_certainty(findings, "better")
+    certainty_by_direction = {
+        "a trade-off": min(worse, better),
+        "worse": worse,
+        "better": better,
+        "different": _highest_certainty(findings, "changed"),
     }
-    for direction, certainty in directions.items():
+    for direction, certainty in certainty_by_direction.items():
         if certainty is Certainty.SURE:
             return direction
         if certainty is Certainty.PROBABLE:
             return f"probably {direction}"
     return ""
+
+
+def _highest_certainty(findings: Sequence[Finding], word: str) -> Certainty:
+    return max((finding.certainty for finding in findings if finding.word == word), default=Certainty.POSSIBLE)

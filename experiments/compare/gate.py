@@ -42,7 +42,7 @@ def gate_of(comparison: Comparison, fail_on: str) -> Gate:
         return Gate("undecided", ". Also, ".join(gaps))
     names = [finding.title for verdict in verdicts for finding in verdict.possible if finding.word in failing]
     for verdict in verdicts:
-        names += verdict.may_be_worse if fail_on == "worse" else verdict.undecided
+        names += verdict.may_be_worse if fail_on == "worse" else [question.title for question in verdict.undecided]
     if names:
         question = f"whether {listed(list(dict.fromkeys(names)))} {verb}"
         return Gate("undecided", f"too few runs to decide {question}; {_remedy(verdicts)}{_on_pairs(comparison)}")

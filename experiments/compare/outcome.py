@@ -1,43 +1,72 @@
-"""The verdict on each side of a comparison, as data. Its sentence, the gate and the JSON all follow from it."""
+"""The verdict on each side of a comparison, as data. Its sentence, the gate and the JSON all follow from it.
+
+A verdict has the side's findings from all parts, and what is left open: what could not be compared, and what the seeds
+are too few to decide. A finding is confirmed if it is at least probable, and otherwise only possible. It is unearned if
+it favours a side that was spared a step of the faults.
+"""
 
 from collections.abc import Iterator, Sequence
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, TypeAlias
 
-from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, MetricRow
-from splitbrain.experiments.compare.doubts import FEW_REQUESTS, has_few_requests, lacks_intervals, lacks_seeds
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow
+from splitbrain.experiments.compare.doubts import (
+    FEW_REQUESTS,
+    fewest_seeds,
+    has_few_requests,
+    lacks_intervals,
+    lacks_seeds,
+)
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.quotes import quoted_findings
 from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import title_of
 
 OF_USERS = "what users saw"
 Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]
+_TitledRow: TypeAlias = tuple[MetricRow, str]  # a metric or an anomaly, and its name for people
+
+
+class OpenQuestion(NamedTuple):
+    """Something of which the seeds can't tell whether it changed."""
+
+    title: str
+    metric: str = ""  # its name with any labels, if it is a metric
+
+    @property
+    def title_in_json(self) -> str:
+        """Scripts know the metric `availability` by its earlier title, `answered`."""
+        metric, labels = MetricName.parse(self.metric)
+        if metric == "availability":
+            return title_of(str(MetricName("answered", labels)))
+        return self.title
 
 
 class SideVerdict(NamedTuple):
-    """One side against the baseline."""
+    """The verdict on one side against the baseline."""
 
     of: str  # the side's letter
-    side: str  # its title
-    baseline: str
+    side: str  # the side's title
+    baseline: str  # the baseline's title
     findings: tuple[Finding, ...]  # by their rank
-    not_compared: tuple[str, ...]  # each a clause with the reason
-    undecided: tuple[str, ...]  # what the seeds are too few for, besides the findings that are only possible
-    may_be_worse: tuple[str, ...]  # those of them that leave room for a loss
-    seeds: int  # of the side with fewer
+    not_compared: tuple[str, ...]  # a clause for each thing that could not be compared, with the reason
+    undecided: tuple[OpenQuestion, ...]  # what the seeds are too few for, besides the findings that are only possible
+    may_be_worse: tuple[str, ...]  # the titles of what is undecided and leaves room for a loss
+    seeds: int  # the number of seeds of the side that has fewer
     is_identical: bool
-    not_tested: tuple[str, ...] = ()  # those of `not_compared` that name a step which one side was spared
+    not_tested: tuple[str, ...] = ()  # the clauses of `not_compared` that name a step which one side was spared
     unearned: tuple[Finding, ...] = ()  # confirmed, but in favour of such a side; only a gate counts them
-    seeds_needed: int = 0  # a side, to decide `may_be_worse`; 0 if that is not known
+    seeds_needed: int = 0  # for each side, to decide `may_be_worse`; 0 if that is not known
 
     def confirmed(self, word: str) -> tuple[Finding, ...]:
-        """The findings with one of CHANGES that are at least probable."""
+        """The findings that are at least probable, in one direction: worse, better or changed."""
         return tuple(finding for finding in self.findings if finding.word == word and finding.is_confirmed)
 
     def gated(self, word: str) -> tuple[Finding, ...]:
-        """The findings with one of CHANGES that fail a gate. An untested step excuses none."""
-        return (*self.confirmed(word), *(finding for finding in self.unearned if finding.word == word))
+        """The findings in one direction that fail a gate. The unearned ones do too: an untested step is no excuse."""
+        unearned = tuple(finding for finding in self.unearned if finding.word == word)
+        return self.confirmed(word) + unearned
 
     @property
     def gains(self) -> tuple[Finding, ...]:
@@ -54,13 +83,15 @@ class SideVerdict(NamedTuple):
     @property
     def contrary(self) -> tuple[Finding, ...]:
         """The possible losses of a side with only gains, or the possible gains of one with only losses."""
-        if bool(self.gains) == bool(self.losses):
-            return ()
-        return tuple(finding for finding in self.possible if finding.word == ("worse" if self.gains else "better"))
+        if self.gains and not self.losses:
+            return tuple(finding for finding in self.possible if finding.word == "worse")
+        if self.losses and not self.gains:
+            return tuple(finding for finding in self.possible if finding.word == "better")
+        return ()
 
     @property
     def outcome(self) -> Outcome:
-        """`different`: only metrics without a better direction changed."""
+        """The verdict in one word. It is `different` if only metrics without a better direction changed."""
         if self.losses:
             return "trade" if self.gains else "worse"
         if self.gains:
@@ -72,110 +103,169 @@ class SideVerdict(NamedTuple):
         return "identical" if self.is_identical else "same"
 
     def to_json(self) -> dict[str, Any]:
-        """Plain values."""
-        keys = zip(("losses", "gains", "changes"), CHANGES, strict=True)
-        undecided = (*(finding.title for finding in self.possible), *self.undecided)
+        """The verdict as plain values."""
+        undecided = [OpenQuestion(finding.title, finding.metric) for finding in self.possible]
+        undecided += self.undecided
         return {
             "side": self.side,
             "baseline": self.baseline,
             "outcome": self.outcome,
-            **{key: [finding.to_json() for finding in self.confirmed(word)] for key, word in keys},
-            "undecided": list(dict.fromkeys(map(_title_in_json, undecided))),
+            "losses": [finding.to_json() for finding in self.losses],
+            "gains": [finding.to_json() for finding in self.gains],
+            "changes": [finding.to_json() for finding in self.confirmed("changed")],
+            "undecided": list(dict.fromkeys(question.title_in_json for question in undecided)),
             "not_compared": list(self.not_compared),
         }
 
 
-def _title_in_json(title: str) -> str:
-    """Scripts know the metric `availability` by the title `answered`."""
-    metric, comma, labels = title.partition(",")
-    return f"answered{comma}{labels}" if metric == "availability" else title
-
-
 def verdicts_of(comparison: Comparison) -> list[SideVerdict]:
-    """A verdict for each side but the first, over all the scenarios, variants and matrix points that they share."""
-    if not (cache := comparison.verdict_cache):
-        cache.update(
-            {side.letter: verdict_in(comparison, comparison.parts, side.letter) for side in comparison.sides[1:]}
-        )
-    return list(cache.values())
+    """A verdict for each side but the first, over all parts. They are computed once for each comparison."""
+    letters = [side.letter for side in comparison.sides[1:]]
+    for letter in letters:
+        if letter not in comparison.verdict_cache:
+            comparison.verdict_cache[letter] = verdict_in(comparison, comparison.parts, letter)
+    return [comparison.verdict_cache[letter] for letter in letters]
 
 
-def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> SideVerdict:
+def verdict_in(comparison: Comparison, among: Sequence[Comparison], letter: str) -> SideVerdict:
     """The verdict on one side in some parts of a comparison."""
-    parts = [part for part in among if any(side.letter == of for side in part.sides)]
-    findings = [finding for part in parts for finding in quoted_findings(comparison, part, of)]
-    metrics = [row for part in parts for row in part.shown if row.of == of]
-    users = []
-    if any(lacks_seeds(part, of) for part in parts):
-        users.append(OF_USERS)
-    of_users = [part.undecided[of] for part in parts if of in part.undecided]
-    measures = [title for undecided in of_users for title in undecided.may_be_worse]
-    if any(lacks_intervals(part, of) for part in parts):
-        measures = [OF_USERS]
-    undecided = [(row, title) for row, title in _voting(parts, of) if row.word in UNDECIDED and not row.looks]
-    unbounded = [(row, title) for row, title in undecided if _may_be_worse(row)]
-    needed = (*(undecided.seeds_needed for undecided in of_users), *(row.needed or 0 for row, _ in unbounded))
+    parts = [part for part in among if _has_side(part, letter)]
+    findings = [finding for part in parts for finding in quoted_findings(comparison, part, letter)]
     findings.sort(key=lambda finding: finding.rank)
-    not_tested = tuple(_not_tested(parts, of))
+
+    voting_rows = _voting_rows(parts, letter)
+    undecided_rows = [(row, title) for row, title in voting_rows if row.word in UNDECIDED and not row.looks]
+    possible_losses = [(row, title) for row, title in undecided_rows if _may_be_worse(row)]
+    not_tested = tuple(_clauses_on_spared_steps(parts, letter))
     return SideVerdict(
-        of,
-        comparison.title(of),
-        comparison.title("a"),
-        _earned(findings),
-        not_compared=(*not_tested, *comparison.gaps.get(of, ()), *_not_compared(parts, of)),
-        undecided=tuple(dict.fromkeys((*users, *(title for _, title in undecided)))),
-        may_be_worse=tuple(dict.fromkeys((*measures, *(title for _, title in unbounded)))),
-        seeds_needed=max(needed, default=0),
-        seeds=min(len(set(side.seeds)) for side in comparison.sides if side.letter in ("a", of)),
-        is_identical={row.word for row in metrics} - {"not comparable"} == {"identical"},
+        of=letter,
+        side=comparison.title(letter),
+        baseline=comparison.title("a"),
+        findings=_earned(findings),
+        not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *_clauses_on_unknowns(parts, letter, voting_rows)),
+        undecided=_undecided(parts, letter, undecided_rows),
+        may_be_worse=_titles_of_possible_losses(parts, letter, possible_losses),
+        seeds=fewest_seeds(comparison, letter),
+        is_identical=_is_identical(parts, letter),
         not_tested=not_tested,
         unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
+        seeds_needed=_seeds_needed(parts, letter, possible_losses),
     )
 
 
-def _voting(parts: Sequence[Comparison], of: str) -> Iterator[tuple[MetricRow, str]]:
-    """Each metric and anomaly that enters a side's verdict, with its title."""
+def _has_side(part: Comparison, letter: str) -> bool:
+    return any(side.letter == letter for side in part.sides)
+
+
+def _voting_rows(parts: Sequence[Comparison], letter: str) -> list[_TitledRow]:
+    """Each metric and anomaly that enters a side's verdict."""
+    titled_rows = []
     for part in parts:
-        titles = {row: anomaly.title for anomaly, row in part.anomalies}
-        yield from ((row, titles.get(row) or title_of(row.name)) for row in part.voting if row.of == of)
+        anomaly_titles = {row: anomaly.title for anomaly, row in part.anomalies}
+        for row in part.voting:
+            if row.of == letter:
+                titled_rows.append((row, anomaly_titles.get(row) or title_of(row.name)))
+    return titled_rows
 
 
-def _earned(findings: list[Finding]) -> tuple[Finding, ...]:
-    """No side wins by a step that it was spared. Beside a gain, a loss to such a baseline remains as possible."""
+def _earned(findings: Sequence[Finding]) -> tuple[Finding, ...]:
+    """The findings without the unearned ones, so that no side wins by a step that it was spared.
+
+    If the side has a confirmed gain, its unearned losses remain as possible ones, since it may be a trade after all.
+    """
     earned = [finding for finding in findings if not finding.is_unearned]
     if any(finding.word == "better" and finding.is_confirmed for finding in earned):
-        losses = (finding for finding in findings if finding.is_unearned and finding.word == "worse")
-        earned += (loss._replace(certainty=Certainty.POSSIBLE) for loss in losses)
+        for finding in findings:
+            if finding.is_unearned and finding.word == "worse":
+                earned.append(finding._replace(certainty=Certainty.POSSIBLE))
     return tuple(earned)
 
 
-def _not_tested(parts: list[Comparison], of: str) -> Iterator[str]:
-    """A clause for each of the two sides that was spared a step, with the first such step."""
-    for side in ("a", of):
-        found = [(part, each.step) for part in parts for each in part.spared if (each.of, each.side) == (of, side)]
-        for first, step in found[:1]:
-            where = f" in {listed([part.point_title for part, _ in found], most=2)}" if first.point else ""
-            yield f"{first.title(side)} was not tested{where} ({step.text})"
-
-
-def _not_compared(parts: list[Comparison], of: str) -> Iterator[str]:
-    judged = [row for part in parts for row in part.judged if row.of == of]
-    metrics = [row for part in parts for row in part.shown if row.of == of]
-    if any(has_few_requests(part, of) for part in parts):
-        yield FEW_REQUESTS
-    unknown = [row.name for row in judged if row.word == "unknown"]
-    if names := unknown + [title for row, title in _voting(parts, of) if row.word == "unknown"]:
-        yield f"these runs don't show whether {listed(list(dict.fromkeys(names)))} changed"
-    if all(row.word == "not comparable" for row in metrics):
-        yield "no metric has a value on both sides"
+def _undecided(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[OpenQuestion, ...]:
+    """What the users saw, if the seeds can't decide that, and then the metrics of these undecided rows."""
+    undecided = []
+    if any(lacks_seeds(part, letter) for part in parts):
+        undecided.append(OpenQuestion(OF_USERS))
+    undecided += [OpenQuestion(title, row.name) for row, title in rows]
+    return tuple(dict.fromkeys(undecided))
 
 
 def _may_be_worse(row: MetricRow) -> bool:
-    """Not if its interval leaves no room for a loss that matters."""
-    if not row.better or (row.better == "lower" and row.spread_b and not row.spread_b.high):
+    """Whether the interval of an undecided metric leaves room for a loss that matters."""
+    if not row.better:
+        return False
+    is_always_zero = row.spread_b is not None and not row.spread_b.high
+    if row.better == "lower" and is_always_zero:
         return False
     if row.least_is == "absolute":
-        low, high, bounds = row.difference_low, row.difference_high, (-row.least, row.least)
+        low, high = row.difference_low, row.difference_high
+        lowest_harmless, highest_harmless = -row.least, row.least
     else:
-        low, high, bounds = row.low, row.high, (1 / (1 + row.least), 1 + row.least)
-    return low is None or high is None or (high > bounds[1] if row.better == "lower" else low < bounds[0])
+        low, high = row.low, row.high
+        lowest_harmless, highest_harmless = 1 / (1 + row.least), 1 + row.least
+    if low is None or high is None:
+        return True
+    return high > highest_harmless if row.better == "lower" else low < lowest_harmless
+
+
+def _titles_of_possible_losses(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[str, ...]:
+    """The measures of users that may be worse, and then the titles of these rows."""
+    titles = []
+    if any(lacks_intervals(part, letter) for part in parts):  # without intervals, any measure may be worse
+        titles.append(OF_USERS)
+    else:
+        for part in parts:
+            if letter in part.undecided:
+                titles += part.undecided[letter].may_be_worse
+    titles += [title for _, title in rows]
+    return tuple(dict.fromkeys(titles))
+
+
+def _seeds_needed(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> int:
+    """The seeds that would decide both the measures of users and these rows; 0 if that is not known."""
+    needed = [part.undecided[letter].seeds_needed for part in parts if letter in part.undecided]
+    needed += [row.needed for row, _ in rows if row.needed]
+    return max(needed, default=0)
+
+
+def _metric_words(parts: Sequence[Comparison], letter: str) -> set[str]:
+    """The classifications of a side's shown metrics that have a value on both sides."""
+    words: set[str] = set()
+    for part in parts:
+        words.update(row.word for row in part.shown if row.of == letter)
+    return words - {"not comparable"}
+
+
+def _is_identical(parts: Sequence[Comparison], letter: str) -> bool:
+    return _metric_words(parts, letter) == {"identical"}
+
+
+def _clauses_on_spared_steps(parts: Sequence[Comparison], letter: str) -> Iterator[str]:
+    """A clause for each of the two sides that was spared a step, with the first such step: `raft was not tested`."""
+    for spared_letter in ("a", letter):
+        spared_parts, steps = [], []
+        for part in parts:
+            for spared in part.spared:
+                if spared.of == letter and spared.side == spared_letter:
+                    spared_parts.append(part)
+                    steps.append(spared.step)
+        if not spared_parts:
+            continue
+        first_part = spared_parts[0]
+        points = listed([part.point_title for part in spared_parts], most=2)
+        where = f" in {points}" if first_part.point else ""
+        yield f"{first_part.title(spared_letter)} was not tested{where} ({steps[0].text})"
+
+
+def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: Sequence[_TitledRow]) -> Iterator[str]:
+    """A clause for each kind of thing that the runs don't show."""
+    if any(has_few_requests(part, letter) for part in parts):
+        yield FEW_REQUESTS
+    unknown: list[str] = []
+    for part in parts:
+        unknown += [row.name for row in part.judged if row.of == letter and row.word == "unknown"]
+    unknown += [title for row, title in voting_rows if row.word == "unknown"]
+    if unknown:
+        yield f"these runs don't show whether {listed(list(dict.fromkeys(unknown)))} changed"
+    if not _metric_words(parts, letter):
+        yield "no metric has a value on both sides"

@@ -1,4 +1,9 @@
-"""Builds the parts of a comparison: one for each scenario, variant or matrix point that its sides share."""
+"""Builds the parts of a comparison: one for each point (scenario, variant or matrix point) that its sides share.
+
+A part is a `Comparison` of the runs at its point. It is built in two steps, since the results of the second are cached:
+`untested_parts` describes the runs, and `tested_parts` adds the statistics. A pair is one side and the baseline at one
+point.
+"""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeVar
@@ -31,6 +36,7 @@ from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.harms.result import whole
 from splitbrain.experiments.harms.severity import worst_first
 from splitbrain.experiments.metrics.phases import phase_of
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import scenario_of
 from splitbrain.experiments.plan.short_names import short_names
 from splitbrain.experiments.store import StoredRun
@@ -41,138 +47,204 @@ _Row = TypeVar("_Row", MetricRow, JudgedRow, ShiftRow)
 
 
 class Scope(NamedTuple):
-    """What is compared."""
+    """The options that decide which tests are made."""
 
     titles: Mapping[str, str]  # of the sides, by letter
-    shown: Sequence[str]
-    with_groups: bool
-    with_shift: bool
+    shown: Sequence[str]  # the names of the metrics to show
+    judges_users: bool  # whether the requests of the users are tested, and vote in place of the stock metrics
+    with_shift: bool  # this and `brief` are arguments of `compare_sides`
     brief: bool
-    voting: Sequence[str]  # those of `shown` that vote even if users are judged
-    tables: Mapping[str, Table]  # by the id of the run
-    percentiles: dict[str, dict[int, float]]  # see `shift_rows`
-    is_table: bool = False  # see `SideTests`
+    voting: Sequence[str]  # the metrics of `shown` that vote even if users are judged
+    is_table: bool = False  # whether the points are those of a table of scenarios: see `SideTests`
     skipped: Collection[str] = ()  # identical points, whose tables of users are not read
 
     def is_needed(self, name: str) -> bool:
-        """Whether a metric with labels gets a row. The many of a function in a phase have one only as a group."""
+        """Whether a metric with labels gets a row.
+
+        The metrics of one function in one phase are too many for that; they appear only in the rows of groups.
+        """
         if self.brief:
             return False
-        parts = phase_of(name)
-        return parts is None or parts.function is None
+        phase = phase_of(name)
+        return phase is None or phase.function is None
+
+
+class Requests(NamedTuple):
+    """What was read from the runs' histories, by the id of the run. All parts share it, so that a run is read once."""
+
+    user_tables: Mapping[str, Table]
+    percentiles: dict[str, dict[int, float]]  # of the latency; `shift_rows` fills it
+
+
+class _TestedRows(NamedTuple):
+    """The results of the tests of all pairs. In place of a side's letter, each row's `of` has its `_pair_key`."""
+
+    judged: Sequence[JudgedRow]
+    metrics: Mapping[str, Sequence[MetricRow]]  # by point, since there may be very many
+    anomalies: Sequence[AnomalyRow]
+    shift: Sequence[ShiftRow]
+    groups: Sequence[MetricRow]
 
 
 def untested_parts(
-    sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], *, with_groups: bool
+    sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], *, judges_users: bool
 ) -> list[Comparison]:
     """A comparison for each point, with its runs and their harms."""
-    plans = (run.plan for matched in points.values() for pair in matched.values() for run in pair.a)
-    short = short_names(plans) | scenario_titles(points)
+    baseline_plans: list[Plan] = []
+    for matched in points.values():
+        for pair in matched.values():
+            baseline_plans += [run.plan for run in pair.a]
+    short_titles = short_names(baseline_plans) | scenario_titles(points)
+
     parts = []
     for point, matched in points.items():
-        part = replace(_untested_part(sides, matched), point=point, short_point=short.get(point, ""))
-        parts.append(replace(part, matched=matched) if with_groups else part)
+        part = replace(_untested_part(sides, matched), point=point, short_point=short_titles.get(point, ""))
+        if judges_users:
+            part = replace(part, matched=matched)
+        parts.append(part)
     return parts
-
-
-def tested_parts(
-    parts: Sequence[Comparison], points: Mapping[str, Mapping[str, Matched]], scope: Scope
-) -> Iterator[Comparison]:
-    """The `untested_parts` with their tests. These are corrected together, so that more points raise no more alarms."""
-    pairs = {_key(letter, point): runs for point, matched in points.items() for letter, runs in matched.items()}
-    titles = {_key(letter, point): title for letter, title in scope.titles.items() for point in ("", *points)}
-    verdict_tests = sum(row.p is not None for row in matched_rows(pairs))
-    rows = metric_rows(pairs, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.is_needed)
-    metric_tests = sum(row.shown and row.p is not None for row in rows)
-    judged = tuple(matched_rows(pairs, other_tests=metric_tests))
-    anomalies = list(anomaly_rows(pairs, other_tests=verdict_tests + metric_tests)) if scope.with_groups else []
-    shift = shift_rows(pairs, scope.percentiles) if scope.with_shift else ()
-    groups = group_rows(pairs, titles) if scope.with_groups and not scope.brief else ()
-    point_of = {_key(letter, point): point for point, matched in points.items() for letter in matched}
-    rows_of: dict[str, list[MetricRow]] = {point: [] for point in points}
-    for row in rows:
-        rows_of[point_of[row.of]].append(row)
-    for untested, (point, matched) in zip(parts, points.items(), strict=True):
-        letters = {_key(letter, point): letter for letter in matched}
-        part = replace(
-            untested,
-            judged=_of_sides(judged, letters),
-            metrics=_of_sides(rows_of[point], letters),
-            shift=_of_sides(shift, letters),
-            groups=_of_sides(groups, letters),
-        )
-        if scope.with_groups:
-            own = (AnomalyRow(one, replace(row, of=letters[row.of])) for one, row in anomalies if row.of in letters)
-            part = with_anomalies(_with_users(part, matched, scope, pairs=len(pairs)), own)
-        part = without_lag_changes(part, matched)
-        unequal = [letter for letter in matched if has_unequal_times(matched[letter])]
-        yield without_whole_runs(part, unequal) if unequal else part
-
-
-def _key(letter: str, point: str) -> str:
-    """What stands for a side's letter while the rows of all points are tested together."""
-    return f"{letter} {point}" if point else letter
 
 
 def _untested_part(sides: Sequence[Side], matched: Mapping[str, Matched]) -> Comparison:
     runs = by_letter(matched)
     scenario = scenario_of(runs["a"][0].plan) if runs["a"] else None
     return Comparison(
-        identical=all(map(is_identical, matched.values())),
-        sides=tuple(_narrowed(side, runs[side.letter]) for side in sides if side.letter in runs),
+        identical=all(is_identical(pair) for pair in matched.values()),
+        sides=tuple(_side_with_runs(side, runs[side.letter]) for side in sides if side.letter in runs),
         differs=(),
         judged=(),
         metrics=(),
         scenario=scenario.name if scenario else "",
-        unequal=tuple(letter for letter in matched if not has_equal_faults(matched[letter])),
+        unequal=tuple(letter for letter, pair in matched.items() if not has_equal_faults(pair)),
         spared=tuple(_spared(matched)),
         first_leaders=first_leaders(runs),
     )
 
 
-def _with_users(part: Comparison, matched: Mapping[str, Matched], scope: Scope, *, pairs: int) -> Comparison:
-    """Let the table of users vote in place of the stock metrics, if every side has requests."""
-    sides = by_letter(matched)
-    part = replace(
-        part,
-        outages={letter: outage for letter, runs in sides.items() if (outage := outage_of(runs))},
-        labelled=() if scope.brief else tuple(labelled_rows(matched)),
-        named=tuple(scope.shown),
-    )
-    tested: Comparison | None
-    if part.point in scope.skipped:
-        tested = replace(part, undecided=dict.fromkeys(matched, Undecided()))
-    else:
-        tested = with_users_tested(part, matched, scope.tables, pairs=pairs, is_table=scope.is_table)
-    if tested is None:
-        return part
+def _side_with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
+    """A side narrowed to some of its runs."""
     return replace(
-        tested,
-        metrics=tuple(replace(row, votes=row.name in scope.voting) for row in part.metrics),
-        named=tuple(judged_metrics([run for runs in sides.values() for run in runs])),
+        side,
+        label=label([run.plan for run in runs]),
+        runs=tuple(run.origin.run for run in runs),
+        seeds=tuple(run.plan.seed for run in runs),
+        harms=_harms(runs),
     )
-
-
-def _spared(matched: Mapping[str, Matched]) -> Iterator[Spared]:
-    for of, pair in matched.items():
-        for side, runs, others in (("a", pair.a, pair.b), (of, pair.b, pair.a)):
-            if steps := spared_steps(runs, others):
-                yield Spared(of, side, steps[0])
-
-
-def _narrowed(side: Side, runs: Sequence[StoredRun]) -> Side:
-    ids, plans = tuple(run.origin.run for run in runs), [run.plan for run in runs]
-    seeds = tuple(plan.seed for plan in plans)
-    return replace(side, label=label(plans), runs=ids, seeds=seeds, harms=_harms(runs))
 
 
 def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
+    """The harms that a cell would show for these runs and those of the typical run, the worst first."""
     if not runs:
         return ()
     result = whole([(run.plan, run.summary) for run in runs if run.summary])
     harms = [harm for shown in result.shown for harm in shown.harms]
-    return worst_first(dict.fromkeys((*harms, *result.typical.harms)))
+    harms += result.typical.harms
+    return worst_first(dict.fromkeys(harms))
 
 
-def _of_sides(rows: Iterable[_Row], letters: Mapping[str, str]) -> tuple[_Row, ...]:
+def _spared(matched: Mapping[str, Matched]) -> Iterator[Spared]:
+    """For each side of each pair, the first step of the faults that it left untested more often than the other side."""
+    for letter, pair in matched.items():
+        if baseline_steps := spared_steps(pair.a, pair.b):
+            yield Spared(of=letter, side="a", step=baseline_steps[0])
+        if side_steps := spared_steps(pair.b, pair.a):
+            yield Spared(of=letter, side=letter, step=side_steps[0])
+
+
+def tested_parts(
+    parts: Sequence[Comparison], points: Mapping[str, Mapping[str, Matched]], scope: Scope, requests: Requests
+) -> Iterator[Comparison]:
+    """The `untested_parts` with the results of their tests."""
+    rows = _test_all_pairs(points, scope, requests)
+    pair_count = sum(len(matched) for matched in points.values())
+    for untested, (point, matched) in zip(parts, points.items(), strict=True):
+        letters = {_pair_key(letter, point): letter for letter in matched}
+        part = replace(
+            untested,
+            judged=_with_letters(rows.judged, letters),
+            metrics=_with_letters(rows.metrics[point], letters),
+            shift=_with_letters(rows.shift, letters),
+            groups=_with_letters(rows.groups, letters),
+        )
+        if scope.judges_users:
+            part = _with_users(part, matched, scope, requests, pair_count=pair_count)
+            part = with_anomalies(part, _anomalies_with_letters(rows.anomalies, letters))
+        part = without_lag_changes(part, matched)
+        letters_with_unequal_times = [letter for letter, pair in matched.items() if has_unequal_times(pair)]
+        if letters_with_unequal_times:
+            part = without_whole_runs(part, letters_with_unequal_times)
+        yield part
+
+
+def _test_all_pairs(points: Mapping[str, Mapping[str, Matched]], scope: Scope, requests: Requests) -> _TestedRows:
+    """Test the pairs of all points as one family, so that more points raise no more false alarms."""
+    pairs: dict[str, Matched] = {}
+    point_by_key: dict[str, str] = {}
+    titles = dict(scope.titles)
+    for point, matched in points.items():
+        for letter, pair in matched.items():
+            key = _pair_key(letter, point)
+            pairs[key] = pair
+            point_by_key[key] = point
+            titles[key] = scope.titles[letter]
+
+    # Verdicts, metrics and anomalies are in the same family too, so each kind is told how many tests the others make.
+    verdict_tests = sum(row.p is not None for row in matched_rows(pairs))
+    metrics = metric_rows(pairs, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.is_needed)
+    metric_tests = sum(row.shown and row.p is not None for row in metrics)
+
+    metrics_by_point: dict[str, list[MetricRow]] = {point: [] for point in points}
+    for row in metrics:
+        metrics_by_point[point_by_key[row.of]].append(row)
+    return _TestedRows(
+        judged=tuple(matched_rows(pairs, other_tests=metric_tests)),
+        metrics=metrics_by_point,
+        anomalies=tuple(anomaly_rows(pairs, other_tests=verdict_tests + metric_tests)) if scope.judges_users else (),
+        shift=shift_rows(pairs, requests.percentiles) if scope.with_shift else (),
+        groups=group_rows(pairs, titles) if scope.judges_users and not scope.brief else (),
+    )
+
+
+def _pair_key(letter: str, point: str) -> str:
+    """What stands for a side's letter while the rows of all points are tested together."""
+    return f"{letter} {point}" if point else letter
+
+
+def _with_letters(rows: Iterable[_Row], letters: Mapping[str, str]) -> tuple[_Row, ...]:
+    """The rows of one point, with their sides' letters again. `letters` has those by `_pair_key`."""
     return tuple(replace(row, of=letters[row.of]) for row in rows if row.of in letters)
+
+
+def _anomalies_with_letters(anomalies: Iterable[AnomalyRow], letters: Mapping[str, str]) -> Iterator[AnomalyRow]:
+    """Like `_with_letters`, for the rows of anomalies."""
+    for anomaly, row in anomalies:
+        if row.of in letters:
+            yield AnomalyRow(anomaly, replace(row, of=letters[row.of]))
+
+
+def _with_users(
+    part: Comparison, matched: Mapping[str, Matched], scope: Scope, requests: Requests, *, pair_count: int
+) -> Comparison:
+    """The part with its table of users, which votes in place of the stock metrics if every side has requests."""
+    runs_by_letter = by_letter(matched)
+    outages = {}
+    for letter, runs in runs_by_letter.items():
+        if outage := outage_of(runs):
+            outages[letter] = outage
+    labelled = () if scope.brief else tuple(labelled_rows(matched))
+    part = replace(part, outages=outages, labelled=labelled, named=tuple(scope.shown))
+
+    tested: Comparison | None
+    if part.point in scope.skipped:  # the sides are identical there, so nothing is left undecided
+        tested = replace(part, undecided=dict.fromkeys(matched, Undecided()))
+    else:
+        tested = with_users_tested(part, matched, requests.user_tables, pairs=pair_count, is_table=scope.is_table)
+    if tested is None:  # some side has no requests, so the stock metrics keep their votes
+        return part
+
+    all_runs = [run for runs in runs_by_letter.values() for run in runs]
+    return replace(
+        tested,
+        metrics=tuple(replace(row, votes=row.name in scope.voting) for row in part.metrics),
+        named=tuple(judged_metrics(all_runs)),
+    )

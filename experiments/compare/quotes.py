@@ -1,4 +1,10 @@
-"""Words a finding with the values of a row of the table of harms. The tests alone decide its direction."""
+"""Finds a quote for each finding: figures from the table of harms that show the same change.
+
+The table of harms has a row for each fault and a column for each side. The sentence below it should use figures that
+the reader can find in it. So for each finding, this module looks for a row in which the cells of the baseline and of
+the side differ in the finding's direction; `contrasts.py` reads the figures from them. A quote only changes the
+wording: the tests alone decide whether there is a change, and in which direction.
+"""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -13,106 +19,166 @@ from splitbrain.experiments.harms.table import CALM, CHECKS, HarmCell, HarmRow, 
 from splitbrain.experiments.store import StoredRun
 
 ALL_STEPS = "all steps"
-APART = 1.2  # the factor between two cells from which they show a change
+APART = 1.2  # two cells show a change only if one's harm is more than this many times the other's
 
 
-class _Cells(NamedTuple):
-    """The baseline and a side in one row."""
+class _CellPair(NamedTuple):
+    """The cells of the baseline and of a side in one row."""
 
-    title: str  # empty if it goes without saying
-    a: Result
-    b: Result
-    text_a: str  # as displayed
-    text_b: str
-    is_of_failure: bool
+    title: str  # of the row; empty if a sentence need not name it
+    baseline: Result
+    side: Result
+    baseline_text: str  # as the cell displays it
+    side_text: str
+    is_of_failure: bool  # whether the row is that of a fault
 
 
-def quoted_findings(comparison: Comparison, part: Comparison, of: str) -> list[Finding]:
-    """The findings of a part, each with its `quote` if a row shows it."""
-    findings = findings_of(part, of)
+class _Candidate(NamedTuple):
+    """A figure that could be quoted, and the cells that it was read from."""
+
+    cells: _CellPair
+    contrast: Contrast
+
+    @property
+    def preference(self) -> tuple[bool, float, str]:
+        """The row without faults is preferred, and then the largest difference. The text only breaks ties."""
+        difference = abs(self.contrast.side_harm - self.contrast.baseline_harm)
+        return self.cells.baseline.is_usual, difference, self.contrast.clause + self.cells.title
+
+
+def quoted_findings(comparison: Comparison, part: Comparison, letter: str) -> list[Finding]:
+    """The findings on a side in one part of a comparison, each with its `quote` if a row shows it."""
+    findings = findings_of(part, letter)
     if not findings:
         return []
-    rows = list(_rows(comparison, part, of))
-    return [finding._replace(quote=_quote(finding, rows, of)) for finding in findings]
+    cell_pairs = _cell_pairs(comparison, part, letter)
+    return [finding._replace(quote=_best_quote(finding, cell_pairs, letter)) for finding in findings]
 
 
-def _rows(comparison: Comparison, part: Comparison, of: str) -> Iterator[_Cells]:
-    """The row without faults, and those of the part's faults. Scenarios of unequal lengths have no comparable row."""
+def _cell_pairs(comparison: Comparison, part: Comparison, letter: str) -> list[_CellPair]:
+    """The cells of the baseline and of a side, in each row that belongs to a part and can be compared."""
+    cell_pairs: list[_CellPair] = []
     for design, letters, points, table in comparison.harms:
-        if not table or part.point not in points or of not in letters:
+        if not table or part.point not in points or letter not in letters:
             continue
-        columns = letters.index("a"), letters.index(of)
-        rows = [table.usual] if comparison.survival else [table.usual, *_comparable_steps(table, columns), table.checks]
-        for row in filter(None, rows):
-            a, b = (row.cells[column] for column in columns)
-            if a.result and b.result:
-                is_of_failure = row is not table.usual and row is not table.checks
-                yield _Cells(_title(design, row, table), a.result, b.result, a.text, b.text, is_of_failure)
-        if comparison.survival and of not in part.unequal:
-            of_scenario = [row for row in table.rows if part.scenario in row.names]
-            text_a, text_b = (" ".join(row.cells[column].text for row in of_scenario) for column in columns)
-            runs = part.matched[of]
-            yield _Cells(part.point_title, _result(runs.a), _result(runs.b), text_a, text_b, is_of_failure=True)
+        columns = letters.index("a"), letters.index(letter)
+        if comparison.survival:
+            cell_pairs += _cells_in_rows([table.usual], table, columns, design)
+            if letter not in part.unequal:  # the harms of unequal faults can't be compared
+                cell_pairs.append(_cells_of_scenario(part, letter, table, columns))
+        else:
+            rows = [table.usual, *_comparable_step_rows(table, columns)]
+            if table.checks:
+                rows.append(table.checks)
+            cell_pairs += _cells_in_rows(rows, table, columns, design)
+    return cell_pairs
 
 
-def _comparable_steps(table: HarmTable, columns: Sequence[int]) -> Sequence[HarmRow]:
-    """The rows of steps, or one for them all if a harm of one side may stand in another row than that of the other."""
-    if len(table.rows) < 2 or all(_is_self_contained(row, columns) for row in table.rows):
-        return table.rows
-    cells = []
-    for column, usual in enumerate(table.usual.cells):
-        statements = tuple(statement for row in table.rows for statement in row.cells[column].statements)
-        cells.append(HarmCell(usual.result and under_all_steps(usual.result.runs), statements))
-    return [HarmRow((ALL_STEPS,), tuple(cells))]
+def _cells_in_rows(
+    rows: Sequence[HarmRow], table: HarmTable, columns: tuple[int, int], design: str
+) -> Iterator[_CellPair]:
+    """The cells in the columns of the baseline and the side, for each of these rows in which both ran."""
+    baseline_column, side_column = columns
+    for row in rows:
+        baseline, side = row.cells[baseline_column], row.cells[side_column]
+        if baseline.result and side.result:
+            yield _CellPair(
+                title=_row_title(design, row, table),
+                baseline=baseline.result,
+                side=side.result,
+                baseline_text=baseline.text,
+                side_text=side.text,
+                is_of_failure=row is not table.usual and row is not table.checks,
+            )
 
 
-def _is_self_contained(row: HarmRow, columns: Sequence[int]) -> bool:
-    """Whether some sides have as many steps in a row, and no harm goes on from an earlier one."""
-    seeds = [result.typical for column in columns if (result := row.cells[column].result)]
-    step_counts = {sum(len(seed.impact.rows[number - 1].steps) for number in seed.rows) for seed in seeds}
-    return len(step_counts) == 1 and not any(seed.ongoing for seed in seeds)
-
-
-def _title(design: str, row: HarmRow, table: HarmTable) -> str:
+def _row_title(design: str, row: HarmRow, table: HarmTable) -> str:
+    """How a sentence names a row: `raft: kill`. The row of checks needs no name, nor does a table's only row."""
     if row.title == CHECKS or (row.title == CALM and not table.rows):
         return design
     return f"{design}: {row.title}" if design else row.title
 
 
-def _result(runs: Sequence[StoredRun]) -> Result:
+def _cells_of_scenario(part: Comparison, letter: str, table: HarmTable, columns: tuple[int, int]) -> _CellPair:
+    """The harms of a part's own runs, with the texts of all rows of its scenario, which may have several places."""
+    baseline_column, side_column = columns
+    rows = [row for row in table.rows if part.scenario in row.names]
+    pair = part.matched[letter]
+    return _CellPair(
+        title=part.point_title,
+        baseline=_harms_under_faults(pair.a),
+        side=_harms_under_faults(pair.b),
+        baseline_text=" ".join(row.cells[baseline_column].text for row in rows),
+        side_text=" ".join(row.cells[side_column].text for row in rows),
+        is_of_failure=True,
+    )
+
+
+def _harms_under_faults(runs: Sequence[StoredRun]) -> Result:
     return whole([(run.plan, run.summary) for run in runs if run.summary])
 
 
-def _quote(finding: Finding, rows: Sequence[_Cells], of: str) -> Quote | None:
-    """The first kind of value that moved the finding's way: without a fault, or else where it moved most."""
-    for read in readers_of(finding):
+def _comparable_step_rows(table: HarmTable, columns: Sequence[int]) -> Sequence[HarmRow]:
+    """The rows of the steps of a fault schedule, or one row that joins them all.
+
+    They are joined if the same harm may stand in one row for the baseline and in another for the side, since a single
+    row would then show a difference that the runs don't have.
+    """
+    if len(table.rows) < 2 or all(_is_self_contained(row, columns) for row in table.rows):
+        return table.rows
+    joined_cells = []
+    for column, usual_cell in enumerate(table.usual.cells):
+        statements = tuple(statement for row in table.rows for statement in row.cells[column].statements)
+        result = under_all_steps(usual_cell.result.runs) if usual_cell.result else None
+        joined_cells.append(HarmCell(result, statements))
+    return [HarmRow((ALL_STEPS,), tuple(joined_cells))]
+
+
+def _is_self_contained(row: HarmRow, columns: Sequence[int]) -> bool:
+    """Whether a row covers equally many steps in these columns, and no harm goes on into it from an earlier row."""
+    step_counts = set()
+    for column in columns:
+        result = row.cells[column].result
+        if result is None:
+            continue
+        typical_run = result.typical
+        if typical_run.ongoing:
+            return False
+        step_counts.add(sum(len(typical_run.impact.rows[number - 1].steps) for number in typical_run.rows))
+    return len(step_counts) == 1
+
+
+def _best_quote(finding: Finding, cell_pairs: Sequence[_CellPair], letter: str) -> Quote | None:
+    """A quote of the plainest kind of figure that shows a finding in some row; None if no figure does."""
+    for read_contrast in readers_of(finding):
         candidates = []
-        for cells in rows:
-            contrast = read(cells.a, cells.b)
-            if contrast and _supports(contrast, finding):
-                candidates.append((cells, contrast))
+        for cells in cell_pairs:
+            contrast = read_contrast(cells.baseline, cells.side)
+            if contrast and _shows_finding(contrast, finding):
+                candidates.append(_Candidate(cells, contrast))
         if candidates:
-            cells, contrast = max(candidates, key=_weight)
-            where = f" ({cells.title})" if cells.title else ""
-            return Quote(
-                clause=contrast.clause + where,
-                title=contrast.title + where,
-                texts={"a": contrast.text_a, of: contrast.text_b},
-                is_of_failure=cells.is_of_failure,
-                is_in_cells=has_numbers_of(cells.text_a, contrast.text_a)
-                and has_numbers_of(cells.text_b, contrast.text_b),
-            )
+            best = max(candidates, key=lambda candidate: candidate.preference)
+            return _as_quote(best.cells, best.contrast, letter)
     return None
 
 
-def _supports(contrast: Contrast, finding: Finding) -> bool:
-    if contrast.text_a == contrast.text_b:
+def _shows_finding(contrast: Contrast, finding: Finding) -> bool:
+    """Whether two figures read differently, and lie clearly apart in the direction of a finding."""
+    if contrast.baseline_text == contrast.side_text:
         return False
     if finding.word == "worse":
-        return contrast.size_b > APART * contrast.size_a
-    return contrast.size_a > APART * contrast.size_b
+        return contrast.side_harm > APART * contrast.baseline_harm
+    return contrast.baseline_harm > APART * contrast.side_harm
 
 
-def _weight(candidate: tuple[_Cells, Contrast]) -> tuple[bool, float, str]:
-    cells, contrast = candidate
-    return cells.a.is_usual, abs(contrast.size_b - contrast.size_a), contrast.clause + cells.title
+def _as_quote(cells: _CellPair, contrast: Contrast, letter: str) -> Quote:
+    where = f" ({cells.title})" if cells.title else ""
+    is_in_baseline_cell = has_numbers_of(cells.baseline_text, contrast.baseline_text)
+    is_in_side_cell = has_numbers_of(cells.side_text, contrast.side_text)
+    return Quote(
+        clause=contrast.clause + where,
+        title=contrast.title + where,
+        texts={"a": contrast.baseline_text, letter: contrast.side_text},
+        is_in_cells=is_in_baseline_cell and is_in_side_cell,
+        is_of_failure=cells.is_of_failure,
+    )

@@ -1,6 +1,8 @@
-"""Verdicts in a few fixed forms of sentence. Each clause has the side's value, and then the baseline's.
+"""Puts verdicts into a few fixed forms of sentence.
 
-Screens have the sentence on two sides. Those on more are only in the JSON, since a table reads better.
+For example: `new is a trade against old: it answers reads in 1.4 ms, not 360 ms; but it loses 7 writes, not 0.` Each
+clause states one finding, with the side's value and then the baseline's. Screens show the sentence only if there are
+two sides. With more they show a table, and the sentences are only in the JSON.
 """
 
 from collections.abc import Iterator, Sequence
@@ -23,11 +25,13 @@ from splitbrain.experiments.compare.outcome import SideVerdict
 from splitbrain.experiments.compare.words import listed
 
 NO_VALUE = "-"
-MOST_CLAUSES = 2  # of a sentence, each way
-MOST_DETAILED = 2  # sides that get so many; of more, each gets one
-MOST_SIDES = 4  # that get a sentence each
+MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it
+MOST_DETAILED = 2  # with more sides than this besides the baseline, each gets only one clause each way
+MOST_SIDES = 4  # with more differing sides than this, those with the same outcome share a sentence
+
+# The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's.
 FORMS = {
-    DOWNTIME: "serves {b} of {requests} in time, not {a}",  # see `Finding.texts`
+    DOWNTIME: "serves {b} of {requests} in time, not {a}",  # a downtime is quoted as the share served
     SERVED: "serves {b} of {requests} in time, not {a}",
     ANSWERED: "answers {b} of {requests}, not {a}",
     REFUSED: "refuses {b} of {requests}, not {a}",
@@ -39,8 +43,14 @@ FORMS = {
     STALE: "has {b} stale reads {among_users}, not {a}",
 }
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
-COUNT_FORM, OTHER_FORM = "has {b} {title}, not {a}", "has {title} of {b} {for_users}, not {a}"
-AVAILABILITY, SPEED = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FAILOVER), (MEDIAN, THROUGHPUT, TAIL)
+COUNT_FORM = "has {b} {title}, not {a}"
+OTHER_FORM = "has {title} of {b} {for_users}, not {a}"
+
+# The measures of one subject, the most familiar first. They tend to move together, so a sentence quotes only one.
+AVAILABILITY = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FAILOVER)
+SPEED = (MEDIAN, THROUGHPUT, TAIL)
+
+# The words for an outcome: as the heading of a list of sides, and as the claim about one side.
 HEADINGS = {
     "better": "Better than",
     "trade": "A trade against",
@@ -59,134 +69,188 @@ CLAIMS = {
 
 def sentences(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
     """A sentence for each side with a finding, and one for all the other sides that have the same outcome."""
-    most = MOST_CLAUSES if len(verdicts) <= MOST_DETAILED else 1
-    differing = [verdict for verdict in verdicts if verdict.findings]
-    if len(differing) > MOST_SIDES:
-        yield from _by_outcome(differing)
+    with_findings = [verdict for verdict in verdicts if verdict.findings]
+    if len(with_findings) > MOST_SIDES:
+        yield from _sentences_by_outcome(with_findings)
     else:
-        yield from (sentence(verdict, most=most) for verdict in differing)
+        most_clauses = MOST_CLAUSES if len(verdicts) <= MOST_DETAILED else 1
+        for verdict in with_findings:
+            yield sentence(verdict, most=most_clauses)
+
     for outcome in ("undecided", "same", "identical"):
-        if alike := [verdict for verdict in verdicts if verdict.outcome == outcome and not verdict.findings]:
-            yield _without_findings(alike)
+        without_findings = [verdict for verdict in verdicts if verdict.outcome == outcome and not verdict.findings]
+        if without_findings:
+            yield _sentence_without_findings(without_findings)
 
 
-def _by_outcome(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
-    """All sides with each outcome, and the values of the one with the gravest finding."""
+def _sentences_by_outcome(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
+    """For each outcome, all sides that have it, and the values of the one with the gravest finding."""
     for outcome, heading in HEADINGS.items():
-        alike = [verdict for verdict in verdicts if verdict.outcome == outcome]
-        if len(alike) == 1:
-            yield sentence(alike[0], most=1)
-        elif alike:
-            first = min(alike, key=lambda verdict: verdict.findings[0].rank)
-            sides = listed([verdict.side for verdict in alike], most=len(alike))
-            scope = " in this run" * (first.seeds == 1)
-            yield f"{heading} {first.baseline}{scope}: {sides}. For example, {first.side} {_differences(first, 1)}."
+        with_outcome = [verdict for verdict in verdicts if verdict.outcome == outcome]
+        if len(with_outcome) == 1:
+            yield sentence(with_outcome[0], most=1)
+        elif with_outcome:
+            gravest = min(with_outcome, key=lambda verdict: verdict.findings[0].rank)
+            sides = listed([verdict.side for verdict in with_outcome], most=len(with_outcome))
+            scope = " in this run" if gravest.seeds == 1 else ""
+            example = f"{gravest.side} {_clauses(gravest, most=1)}"
+            yield f"{heading} {gravest.baseline}{scope}: {sides}. For example, {example}."
+
+
+def _sentence_without_findings(verdicts: Sequence[SideVerdict]) -> str:
+    """One sentence for sides that have no findings and the same outcome."""
+    first = verdicts[0]
+    sides = listed([first.baseline, *(verdict.side for verdict in verdicts)], most=len(verdicts))
+    if first.outcome == "identical":
+        return f"{sides} are identical: the same runs, bit for bit."
+    if first.outcome == "same":
+        return f"No difference that matters was found between {sides}."
+    if all(verdict.is_identical for verdict in verdicts):
+        return f"{sides} are identical as far as they were compared."
+    return f"These runs don't show whether {sides} differ."
 
 
 def sentence(verdict: SideVerdict, *, most: int = MOST_CLAUSES) -> str:
     """The verdict on one side, with at most so many clauses each way."""
     if not verdict.findings:
-        return _without_findings([verdict])
-    scope = "In this run, " * (verdict.seeds == 1)
-    return f"{scope}{verdict.side} {CLAIMS[verdict.outcome]} {verdict.baseline}: it {_differences(verdict, most)}."
+        return _sentence_without_findings([verdict])
+    scope = "In this run, " if verdict.seeds == 1 else ""
+    return f"{scope}{verdict.side} {CLAIMS[verdict.outcome]} {verdict.baseline}: it {_clauses(verdict, most)}."
 
 
-def _differences(verdict: SideVerdict, most: int) -> str:
-    first, against = (", and ".join(clause(finding, verdict.of) for finding in half) for half in halves(verdict, most))
-    if against:
-        return f"{first}; but it {against}"
-    return f"{first}, which may be chance" if verdict.outcome == "undecided" else first
+def _clauses(verdict: SideVerdict, most: int) -> str:
+    """What follows the `it` of a sentence: `answers in 1.4 ms, not 360 ms; but it loses 7 writes, not 0`."""
+    before_but, after_but = halves(verdict, most)
+    text = ", and ".join(clause(finding, verdict.of) for finding in before_but)
+    if after_but:
+        losses_text = ", and ".join(clause(finding, verdict.of) for finding in after_but)
+        return f"{text}; but it {losses_text}"
+    if verdict.outcome == "undecided":
+        return f"{text}, which may be chance"
+    return text
 
 
 def halves(verdict: SideVerdict, most: int = MOST_CLAUSES) -> tuple[list[Finding], list[Finding]]:
-    """The findings of a side's sentence: those before its `but`, and those after it."""
-    first = verdict.gains or verdict.losses or verdict.confirmed("changed") or verdict.possible[:1]
-    against = verdict.losses if verdict.outcome == "trade" else ()
-    before, after = quoted(first, verdict.of), quoted(against, verdict.of)
-    if verdict.gains:  # a gain in a window that no row shows may be a harm that came at another time
-        before = [gain for gain in before if gain.quote or not gain.when] or before
-    subjects = set(map(_subject, before[:most]))
-    return before[:most], [*after[:most], *(loss for loss in after[most:] if _subject(loss) in subjects)]
+    """The findings of a side's sentence: those before its `but`, and those after it. Only a trade has the latter."""
+    before_but = _leading_findings(verdict)[:most]
+    if verdict.outcome != "trade":
+        return before_but, []
+    losses = quoted(verdict.losses, verdict.of)
+    after_but = losses[:most]
+    # A loss on the same subject as a quoted gain is never left out, since the gain alone would mislead.
+    gained_subjects = {_subject(gain) for gain in before_but}
+    after_but += [loss for loss in losses[most:] if _subject(loss) in gained_subjects]
+    return before_but, after_but
 
 
-def quoted(findings: Sequence[Finding], of: str) -> list[Finding]:
-    """One finding on each subject, and the cluster's own time after what users saw. Equal figures are no reason."""
-    findings = [finding for finding in findings if finding.has_figures(of)] or findings
-    subjects: dict[object, list[Finding]] = {}
-    for finding in sorted(findings, key=lambda finding: finding.measure is FAILOVER):
-        subjects.setdefault(_subject(finding), []).append(finding)
-    distinct = {}
-    for finding in map(_plainest, subjects.values()):
-        distinct[finding.quote.clause if finding.quote else finding.label] = finding
-    return list(distinct.values())
+def _leading_findings(verdict: SideVerdict) -> list[Finding]:
+    """The findings that may open a sentence: the gains, or else the losses, other changes, or one possible change."""
+    if not verdict.gains:
+        return quoted(verdict.losses or verdict.confirmed("changed") or verdict.possible[:1], verdict.of)
+    gains = quoted(verdict.gains, verdict.of)
+    # A gain in one window that no row of the table shows may only be a harm that came at another time.
+    solid_gains = [gain for gain in gains if gain.quote or not gain.when]
+    return solid_gains or gains
+
+
+def quoted(findings: Sequence[Finding], letter: str) -> list[Finding]:
+    """The findings that are worth a clause: one on each subject, and no two that would read the same."""
+    with_figures = [finding for finding in findings if finding.has_figures(letter)]
+    # What users saw comes before the cluster's own time to recover.
+    ordered = sorted(with_figures or findings, key=lambda finding: finding.measure is FAILOVER)
+    by_subject: dict[object, list[Finding]] = {}
+    for finding in ordered:
+        by_subject.setdefault(_subject(finding), []).append(finding)
+
+    by_wording = {}
+    for findings_on_subject in by_subject.values():
+        plainest = _plainest(findings_on_subject)
+        wording = plainest.quote.clause if plainest.quote else plainest.label
+        by_wording[wording] = plainest
+    return list(by_wording.values())
 
 
 def _subject(finding: Finding) -> object:
-    """Measures of availability are one subject, as are those of speed. The time to a new leader is its own."""
-    if finding.measure is FAILOVER and finding.quote:
+    """A key that is equal for findings which say much the same to a reader."""
+    if finding.measure is FAILOVER and finding.quote:  # the time to a new leader is worth a clause of its own
         return FAILOVER
-    measures = next((measures for measures in (AVAILABILITY, SPEED) if finding.measure in measures), None)
-    return measures or finding.anomaly or (finding.kind, finding.is_of_safety or finding.name)
+    if finding.measure in AVAILABILITY:
+        return AVAILABILITY
+    if finding.measure in SPEED:
+        return SPEED
+    if finding.anomaly:
+        return finding.anomaly
+    if finding.kind == "check":  # all checks are one subject
+        return "checks"
+    return finding.kind, finding.name
 
 
 def _plainest(findings: Sequence[Finding]) -> Finding:
-    """Of those at least half as large as the first, one in the table that needs no fault and has a familiar measure."""
-    large = [finding for finding in findings if finding.size >= findings[0].size / 2]
-    large = [finding for finding in large if finding.quote] or large
-    large = [finding for finding in large if finding.is_calm] or large
-    familiar = (finding for measure in (*AVAILABILITY, *SPEED) for finding in large if finding.measure is measure)
-    return next(familiar, large[0])
+    """The finding on a subject that is easiest to follow, among those at least half as large as the first.
+
+    One that the table shows is preferred, then one that needs no fault, and then one with a familiar measure.
+    """
+    candidates = [finding for finding in findings if finding.size >= findings[0].size / 2]
+    if in_table := [finding for finding in candidates if finding.quote]:
+        candidates = in_table
+    if without_faults := [finding for finding in candidates if finding.is_calm]:
+        candidates = without_faults
+    for measure in (*AVAILABILITY, *SPEED):
+        for finding in candidates:
+            if finding.measure is measure:
+                return finding
+    return candidates[0]
 
 
-def clause(finding: Finding, of: str) -> str:
+def clause(finding: Finding, letter: str) -> str:
     """What the side with this letter does, such as `answers reads in 1.4 ms, not 360 ms`."""
     if finding.quote:
         return finding.quote.clause
-    text = _of_check(finding) if finding.kind in ("check", "expect") else _of_values(finding, of)
-    others = "others are affected too" if finding.users and finding.has_others and finding.word == "worse" else ""
-    remarks = "; ".join(filter(None, (finding.point, others)))
-    when = finding.when or "over the whole run" * bool(finding.measure and not finding.is_calm)
-    return text + f", {when}" * bool(when) + f" ({remarks})" * bool(remarks)
+    text = _clause_on_check(finding) if finding.kind in ("check", "expect") else _clause_on_values(finding, letter)
+    if finding.when:
+        text += f", {finding.when}"
+    elif finding.measure and not finding.is_calm:
+        text += ", over the whole run"
+
+    remarks = []
+    if finding.point:
+        remarks.append(finding.point)
+    if finding.users and finding.has_others and finding.word == "worse":
+        remarks.append("others are affected too")
+    if remarks:
+        text += f" ({'; '.join(remarks)})"
+    return text
 
 
-def _of_values(finding: Finding, of: str) -> str:
-    a, b = (finding.texts.get(letter, NO_VALUE) for letter in ("a", of))
+def _clause_on_check(finding: Finding) -> str:
+    """A clause on a check or an expectation: `fails check linearizable in 5 of its runs, not 1`."""
+    baseline_failures, side_failures = finding.values
+    name = finding.title if finding.kind == "check" else f'the expectation "{finding.title}"'
+    if baseline_failures and side_failures:
+        return f"fails {name} in {side_failures} of its runs, not {baseline_failures}"
+    return f"fails {name}" if side_failures else f"passes {name}"
+
+
+def _clause_on_values(finding: Finding, letter: str) -> str:
+    """A clause on a metric or on what users saw: `completes 48/s, not 90/s`."""
     users = finding.users
-    text = _form(finding, of).format(
+    text = _form(finding, letter).format(
         word=finding.word,
-        a=a,
-        b=b,
+        a=finding.texts.get("a", NO_VALUE),
+        b=finding.texts.get(letter, NO_VALUE),
         title=finding.subject,
         users=users,
         requests=users or "requests",
-        for_users=users and f"for {users}",
-        among_users=users and f"among {users}",
+        for_users=f"for {users}" if users else "",
+        among_users=f"among {users}" if users else "",
     )
+    # An empty field leaves a stray space behind.
     return " ".join(text.split()).replace(" ,", ",")
 
 
-def _form(finding: Finding, of: str) -> str:
-    if not finding.has_figures(of):
+def _form(finding: Finding, letter: str) -> str:
+    if not finding.has_figures(letter):
         return WITHOUT_FIGURES
-    if finding.measure and inf not in finding.values:
+    if finding.measure and inf not in finding.values:  # an infinite latency reads `no answer`, which fits none of FORMS
         return FORMS[finding.measure]
     return COUNT_FORM if finding.is_of_safety else OTHER_FORM
-
-
-def _of_check(finding: Finding) -> str:
-    a, b = finding.values
-    what = finding.title if finding.kind == "check" else f'the expectation "{finding.title}"'
-    if a and b:
-        return f"fails {what} in {b} of its runs, not {a}"
-    return f"{'fails' if b else 'passes'} {what}"
-
-
-def _without_findings(alike: Sequence[SideVerdict]) -> str:
-    sides = listed([alike[0].baseline, *(verdict.side for verdict in alike)], most=len(alike))
-    if alike[0].outcome == "identical":
-        return f"{sides} are identical: the same runs, bit for bit."
-    if alike[0].outcome == "same":
-        return f"No difference that matters was found between {sides}."
-    if all(verdict.is_identical for verdict in alike):
-        return f"{sides} are identical as far as they were compared."
-    return f"These runs don't show whether {sides} differ."

@@ -1,7 +1,12 @@
-"""The tables of harms that the views of a comparison show. For two sides, rows of numbers follow the cells."""
+"""Chooses the tables of harms that the views of a comparison show, and adds rows of numbers to those of two sides.
+
+A table of harms has a column for each side, and its cells say in words what each fault did. Two kinds of rows follow
+the cells: the usual numbers (availability, throughput, latency, and what the files name), and a row for each reason,
+that is, each finding that the sentence or the gate quotes. So every figure of the verdict is also in the table.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow, SidesTable
 from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
@@ -17,7 +22,15 @@ from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ELECTIONS, STALE, USUAL
 from splitbrain.experiments.plan import Plan
 
-_Rows: TypeAlias = dict[str, Mapping[str, str]]  # by title, the text of each side by its letter
+_Texts: TypeAlias = Mapping[str, str]  # the text of each side, by its letter
+
+
+class _NumberRow(NamedTuple):
+    """A row with the values of a metric, or with the results of a check or an expectation."""
+
+    subject: str  # what it is about: `availability`
+    title: str  # the subject with any remarks: `availability, with refusals (kill)`
+    texts: _Texts
 
 
 def shown_tables(
@@ -31,37 +44,67 @@ def shown_tables(
     """
     if len(comparison.sides) > MOST_WITH_CELLS and not full:
         return []
-    parts = {part.point: part for part in comparison.parts}
-    differing = {part.point for part, of in comparison.tables if part.spared or findings_of(part, of)}
+    part_by_point = {part.point: part for part in comparison.parts}
+    differing_points = {part.point for part, letter in comparison.tables if part.spared or findings_of(part, letter)}
     tables = []
-    for shown in (*comparison.harms, *_without_cells(comparison)):
-        if not shown.points or not (full or not shown.title or differing.intersection(shown.points)):
+    for sides_table in (*comparison.harms, *_empty_tables(comparison)):
+        is_one_of_several = bool(sides_table.title)
+        is_hidden = is_one_of_several and not full and differing_points.isdisjoint(sides_table.points)
+        if is_hidden or not sides_table.points:
             continue
-        table = shown.table
+        table = sides_table.table
         if len(comparison.sides) == 2:
-            own_parts = [parts[point] for point in shown.points]
-            numbers = dict(_numbers(comparison, shown, own_parts, with_named=with_named))
-            table = _with_rows(comparison, shown, numbers, _reasons(comparison, gate, own_parts))
+            parts = [part_by_point[point] for point in sides_table.points]
+            table = _with_numbers(comparison, sides_table, parts, gate=gate, with_named=with_named)
         if table:
-            tables.append((shown.title, table))
+            tables.append((sides_table.title, table))
     return tables
 
 
 def number_rows(comparison: Comparison) -> HarmTable:
-    """The usual numbers of two designs and their sentence's figures, as `more` and `beside_captions` of a table."""
-    shown = SidesTable("", ("a", "b"), (), HarmTable((), HarmRow((), ()), ()))
-    numbers = dict(_numbers(comparison, shown, comparison.parts, with_named=False))
-    table = _with_rows(comparison, shown, numbers, _reasons(comparison, None, comparison.parts))
-    assert table is not None  # since `shown` has one
+    """A table without cells, whose `more` and `beside_captions` have the usual numbers and the reasons of two sides."""
+    blank = HarmTable(designs=(), usual=HarmRow((), ()), rows=())
+    sides_table = SidesTable(title="", letters=("a", "b"), points=(), table=blank)
+    table = _with_numbers(comparison, sides_table, comparison.parts, gate=None, with_named=False)
+    assert table is not None  # since it was given one
     return table
 
 
-def _without_cells(comparison: Comparison) -> Iterator[SidesTable]:
-    """The parts that no table of harms covers."""
-    covered = {point for shown in comparison.harms for point in shown.points}
+def _empty_tables(comparison: Comparison) -> Iterator[SidesTable]:
+    """An entry without a table for each part that no table of harms covers, so that it still gets its numbers."""
+    covered_points = {point for sides_table in comparison.harms for point in sides_table.points}
     for part in comparison.parts:
-        if part.point not in covered:
-            yield SidesTable(part.point_title, tuple(side.letter for side in part.sides), (part.point,), None)
+        if part.point not in covered_points:
+            letters = tuple(side.letter for side in part.sides)
+            yield SidesTable(part.point_title, letters, points=(part.point,), table=None)
+
+
+def _with_numbers(
+    comparison: Comparison, sides_table: SidesTable, parts: Sequence[Comparison], *, gate: Gate | None, with_named: bool
+) -> HarmTable | None:
+    """A table with the usual numbers and the reasons of its parts below the cells; None if it would be empty."""
+    has_cells = sides_table.table is not None
+    numbers = {row.title: row for row in _usual_numbers(comparison, parts, has_cells=has_cells, with_named=with_named)}
+    reasons = _reasons(comparison, gate, parts)
+    if has_cells:  # they have the results of the checks
+        reasons = [finding for finding in reasons if finding.kind != "check"]
+    reason_rows, caption_rows = _rows_of_reasons(comparison, reasons, numbers)
+
+    texts_by_title = {title: row.texts for title, row in numbers.items()} | reason_rows
+    rows = _as_harm_rows(texts_by_title, sides_table.letters)
+    if sides_table.table:
+        return sides_table.table._replace(more=rows, beside_captions=_as_harm_rows(caption_rows, sides_table.letters))
+    if not rows:
+        return None
+    side_titles = tuple(comparison.title(letter) for letter in sides_table.letters)
+    return HarmTable(designs=side_titles, usual=rows[0], rows=(), more=rows[1:])
+
+
+def _as_harm_rows(texts_by_title: Mapping[str, _Texts], letters: Sequence[str]) -> tuple[HarmRow, ...]:
+    rows = []
+    for title, texts in texts_by_title.items():
+        rows.append(plain_row(title, [texts.get(letter, NO_VALUE) for letter in letters]))
+    return tuple(rows)
 
 
 def _reasons(comparison: Comparison, gate: Gate | None, parts: Sequence[Comparison]) -> list[Finding]:
@@ -70,99 +113,138 @@ def _reasons(comparison: Comparison, gate: Gate | None, parts: Sequence[Comparis
     before_but, after_but = halves(verdict)
     findings = [*before_but, *after_but, *verdict.contrary[:1]]
     if gate and gate.cause:
-        findings.append(gate.cause[1])
+        _, failing_finding = gate.cause
+        findings.append(failing_finding)
     points = {part.point_title for part in parts}
     return [finding for finding in findings if finding.point in points and finding.has_figures(verdict.of)]
 
 
-def _with_rows(
-    comparison: Comparison, shown: SidesTable, numbers: _Rows, reasons: Sequence[Finding]
-) -> HarmTable | None:
-    """A table with the rows of numbers, and a row for each reason whose figures no other row has."""
-    more = dict(numbers)
-    beside_captions: _Rows = {}
+def _rows_of_reasons(
+    comparison: Comparison, reasons: Sequence[Finding], numbers: Mapping[str, _NumberRow]
+) -> tuple[dict[str, _Texts], dict[str, _Texts]]:
+    """The rows that the reasons need, in two mappings by title.
+
+    The first has the figures that neither a cell nor a row of `numbers` shows. The second has those that the cells of a
+    fault show, for the views that shorten such cells to captions.
+    """
+    reason_rows: dict[str, _Texts] = {}
+    caption_rows: dict[str, _Texts] = {}
     for finding in reasons:
-        if finding.kind == "check" and shown.table:
-            continue
-        title, texts = (finding.quote.title, finding.quote.texts) if finding.quote else (finding.label, finding.texts)
-        if finding.kind == "metric":
-            title = with_margin(title, finding.name, _plans(comparison))
-        if finding.quote and finding.quote.is_in_cells:
-            if finding.quote.is_of_failure:
-                beside_captions[title] = texts
-        elif not _is_among(finding, texts, numbers):
+        quote = finding.quote
+        title = quote.title if quote else finding.label
+        texts = quote.texts if quote else finding.texts
+        if finding.metric:
+            title = with_margin(title, finding.metric, _plans(comparison))
+
+        if quote and quote.is_in_cells:
+            if quote.is_of_failure:
+                caption_rows[title] = texts
+        elif not any(_shows_figures(row, finding, texts) for row in numbers.values()):
             if not finding.is_confirmed:
                 title += ", may be chance"
-            elif title in numbers:
+            elif title in numbers:  # that row has other figures than the test used
                 title += ", as judged"
-            more[title] = texts
-    rows = _rows(more, shown.letters)
-    if shown.table:
-        return shown.table._replace(more=rows, beside_captions=_rows(beside_captions, shown.letters))
-    if rows:
-        return HarmTable(tuple(map(comparison.title, shown.letters)), rows[0], (), more=rows[1:])
-    return None
+            reason_rows[title] = texts
+    return reason_rows, caption_rows
 
 
-def _is_among(finding: Finding, texts: Mapping[str, str], numbers: _Rows) -> bool:
-    """Whether a row of numbers on the same subject has a finding's figures."""
-    for title, shown in numbers.items():
-        if title.startswith(finding.label) and all(has_numbers_of(shown.get(side, ""), texts[side]) for side in texts):
-            return True
-    return False
+def _shows_figures(row: _NumberRow, finding: Finding, figures: _Texts) -> bool:
+    """Whether a row is about the same thing as a finding, and has these figures for each side."""
+    if row.subject != finding.label:
+        return False
+    return all(has_numbers_of(row.texts.get(letter, ""), figure) for letter, figure in figures.items())
 
 
-def _numbers(
-    comparison: Comparison, shown: SidesTable, parts: Sequence[Comparison], *, with_named: bool
-) -> Iterator[tuple[str, Mapping[str, str]]]:
-    """Titles, each with the text of each side. Under scenarios, only the usual numbers of the first are shown."""
+def _usual_numbers(
+    comparison: Comparison, parts: Sequence[Comparison], *, has_cells: bool, with_named: bool
+) -> list[_NumberRow]:
+    """The rows that a table has whatever the verdict is. A table of several scenarios has only those of the first."""
     part = parts[0]
     has_named = with_named and len(parts) == 1
-    names: list[str] = []
-    if part.matched:
-        has_leaders = any(row.name == ELECTIONS and (row.a or row.b) for row in part.metrics)
-        names += (name for name in USUAL if has_leaders or name != ELECTIONS)
-        if any(row.name == STALE and (row.a or row.b) for row in part.metrics):
-            names.append(STALE)
-    if has_named:
-        names += part.named
     where = f" ({part.point_title})" if len(parts) > 1 else ""
-    for name in dict.fromkeys(names):
-        row = next((row for row in part.metrics if row.name == name), None)
-        if row and (texts := metric_texts(part, row)):
-            if texts.get(row.of) != texts.get("a") and change(row):
-                texts[row.of] += f" ({_change_text(part, row)})"
-            yield _title(comparison, part, row) + where, texts
-    for judged in part.judged if has_named else ():
-        is_in_cells = shown.table and judged.kind == "check"
-        if (judged.word in CHANGES or False in (judged.a, judged.b)) and not is_in_cells:
-            yield judged_title(judged), judged_texts(part, judged)
+    metric_names = _stock_metrics(part)
+    if has_named:
+        metric_names += part.named
+
+    rows = []
+    for name in dict.fromkeys(metric_names):
+        if row := _row_of_metric(comparison, part, name):
+            rows.append(row._replace(title=row.title + where))
+    if has_named:
+        rows += _rows_of_checks(part, has_cells=has_cells)
+    return rows
+
+
+def _stock_metrics(part: Comparison) -> list[str]:
+    """The metrics that get a row if users are judged. Elections and stale reads get one only if a side has some."""
+    if not part.matched:
+        return []
+    names = list(USUAL)
+    if not _occurs(part, ELECTIONS):
+        names.remove(ELECTIONS)
+    if _occurs(part, STALE):
+        names.append(STALE)
+    return names
+
+
+def _occurs(part: Comparison, metric: str) -> bool:
+    return any(row.name == metric and (row.a or row.b) for row in part.metrics)
+
+
+def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> _NumberRow | None:
+    """Both sides' values of a metric, the second with its change: `72 ms`, `90 ms (+25.0%)`. None if it has none."""
+    row = next((row for row in part.metrics if row.name == name), None)
+    if row is None:
+        return None
+    texts = metric_texts(part, row)
+    if not texts:
+        return None
+    if texts.get(row.of) != texts.get("a") and change(row):
+        texts[row.of] += f" ({_change_text(part, row)})"
+
+    subject = metric_title(part, row)
+    title = with_margin(subject, name, _plans(comparison))
+    if name == ANSWERED.metric and _has_refusals(part):
+        title += ", with refusals"  # this metric counts a refusal as an answer, which the verdict does not
+    return _NumberRow(subject, title, texts)
 
 
 def _change_text(part: Comparison, row: MetricRow) -> str:
-    """A percentile of all requests may jump with the mix of reads and writes, although no users' latency changed."""
-    measure = next((measure for measure in LATENCIES if measure.metric == row.name), None)
-    is_large = measure and row.a and row.b and abs(measure.level(row.b) - measure.level(row.a)) >= LARGE
-    if is_large and part.users and not any(finding.measure for finding in findings_of(part, row.of)):
-        return f"{change(row)}, may be chance"
+    """A metric's change, with a warning if a latency jumped although the tests found no change for any users.
+
+    A percentile of all requests can jump with the mix of reads and writes alone.
+    """
+    if part.users and _is_large_change_of_latency(row):
+        has_finding_on_users = any(finding.measure for finding in findings_of(part, row.of))
+        if not has_finding_on_users:
+            return f"{change(row)}, may be chance"
     return change(row)
 
 
-def _title(comparison: Comparison, part: Comparison, row: MetricRow) -> str:
-    """The metric `availability` counts a refusal as an answer, which the verdict does not."""
-    title = with_margin(metric_title(part, row), row.name, _plans(comparison))
-    in_part = (run.summary for pair in part.matched.values() for run in (*pair.a, *pair.b))
-    if row.name == ANSWERED.metric and any(run and run.effects and run.effects.refused for run in in_part):
-        return f"{title}, with refusals"
-    return title
+def _is_large_change_of_latency(row: MetricRow) -> bool:
+    for measure in LATENCIES:
+        if measure.metric == row.name and row.a and row.b:
+            return abs(measure.level(row.b) - measure.level(row.a)) >= LARGE
+    return False
+
+
+def _has_refusals(part: Comparison) -> bool:
+    for pair in part.matched.values():
+        for run in (*pair.a, *pair.b):
+            if run.summary and run.summary.effects and run.summary.effects.refused:
+                return True
+    return False
+
+
+def _rows_of_checks(part: Comparison, *, has_cells: bool) -> Iterator[_NumberRow]:
+    """A row for each check or expectation that changed or failed. If there are cells, they show the checks."""
+    for row in part.judged:
+        if has_cells and row.kind == "check":
+            continue
+        if row.word in CHANGES or row.a is False or row.b is False:
+            title = judged_title(row)
+            yield _NumberRow(subject=title, title=title, texts=judged_texts(part, row))
 
 
 def _plans(comparison: Comparison) -> Iterator[Plan]:
     return (run.plan for runs in comparison.runs.values() for run in runs)
-
-
-def _rows(texts: _Rows, letters: Sequence[str]) -> tuple[HarmRow, ...]:
-    rows = []
-    for title, by_letter in texts.items():
-        rows.append(plain_row(title, (by_letter.get(letter, NO_VALUE) for letter in letters)))
-    return tuple(rows)
