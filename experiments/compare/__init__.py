@@ -1,5 +1,12 @@
 """Compare runs: what differs, by how much, and whether it is more than noise. Start with builder.py.
 
+Terms
+    side       a set of runs, named in the data by a letter; the first, `a`, is the baseline of all others
+    point      a scenario, variant or matrix point that a side shares with the baseline
+    part       the comparison at one point, or the whole comparison if it has no points
+    to vote    to enter the verdict; a metric that is shown without a vote only explains
+    finding    a change that a test found; it is confirmed if it is at least probable
+
 The sides
     named.py          finds them in a store (split.py: in any selection; designs.py: in one group; tagged.py: of a tag)
     sides.py          finds the partners of their runs (points.py: by variant and matrix point; scenarios.py: by place)
@@ -17,7 +24,8 @@ The tests
     by_phase/         groups of users by their metrics, for programs
 
 The answer
-    findings.py       all changes that the tests found (quotes.py words them with the figures of the cells)
+    findings.py       all changes that the tests found (finding.py: one; user_findings.py: those on users)
+    quotes.py         words them with the figures of the table of harms (contrasts.py: each kind of figure)
     outcome.py        the verdict on each side, as data (gate.py: as pass or fail)
     answer.py         the sentence on two sides (sentences.py: its forms; doubts.py: its last line)
     tables.py         the cells and rows above that sentence

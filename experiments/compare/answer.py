@@ -21,13 +21,18 @@ def _doubts(comparison: Comparison) -> list[str]:
     """At most one clause each on an untested step, on another doubt, and on a single seed."""
     verdicts = verdicts_of(comparison)
     doubts = []
-    if untested := [gap for side in verdicts if side.unearned for gap in side.not_tested]:
-        doubts.append(f"not all was compared: {untested[0]}")
-    gaps = [gap for side in verdicts for gap in side.not_compared]
-    if doubt := doubt_of(comparison, with_seeds=False):
-        doubts.append(doubt)
-    elif not all(side.outcome in ("trade", "worse") for side in verdicts):  # more evidence would not make those pass
+    for side in verdicts:
+        if side.unearned and side.not_tested:
+            doubts.append(f"not all was compared: {side.not_tested[0]}")
+            break
+
+    all_have_losses = all(side.outcome in ("trade", "worse") for side in verdicts)
+    if grave_doubt := doubt_of(comparison, with_seeds=False):
+        doubts.append(grave_doubt)
+    elif not all_have_losses:  # more evidence would not make a side with a loss pass
+        gaps = [gap for side in verdicts for gap in side.not_compared]
         doubts.append(f"not all was compared: {gaps[0]}" if gaps else doubt_of(comparison))
+
     if any(side.seeds == 1 and side.findings for side in verdicts):
         doubts.append(ONE_SEED)
     return [doubt for doubt in dict.fromkeys(doubts) if doubt]
@@ -59,5 +64,7 @@ def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:
 def in_words(comparison: Comparison) -> dict[str, Any]:
     """The keys of the JSON that hold verdicts: `result`, `outcomes`, and the cells of scenarios with their `change`."""
     comparison = comparison.with_released_titles()
-    cells = {"scenarios": {"cells": list(cell_records(comparison))}} if comparison.survival else {}
-    return {"result": result(comparison), "outcomes": outcome_records(comparison), **cells}
+    keys: dict[str, Any] = {"result": result(comparison), "outcomes": outcome_records(comparison)}
+    if comparison.survival:
+        keys["scenarios"] = {"cells": list(cell_records(comparison))}
+    return keys

@@ -7,10 +7,11 @@ from rich.padding import Padding
 from rich.text import Text
 
 from splitbrain.experiments.compare import words
-from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Valid
 from splitbrain.experiments.compare.picture import LEAST_WIDTH, LEGEND, picture
 from splitbrain.experiments.compare.screen import lines_of
 from splitbrain.experiments.metric_titles import title_of
+from splitbrain.experiments.overview.cell import VariantCell
 from splitbrain.experiments.text_table import GAP, SMALL_GAP, TextTable, natural_width
 
 STYLES = {"worse": "red", "better": "green", "changed": "cyan", "too few runs to say": "yellow", "unknown": "yellow"}
@@ -22,19 +23,19 @@ def print_details(out: Console, comparison: Comparison, *, by_name: bool) -> Non
     """Print the users, each side against the baseline, and what differs. `by_name`: metrics by their identifiers."""
     for part in comparison.parts:
         _print_users(out, part)
-    for part, of in comparison.tables:
-        _print_heading(out, comparison, part, of)
-        _print_metrics(out, part, of, by_name=by_name)
-        _print_pair(out, part, of)
+    for part, letter in comparison.tables:
+        _print_heading(out, comparison, part, letter)
+        _print_metrics(out, part, letter, by_name=by_name)
+        _print_pair(out, part, letter)
     out.print()
     _print_differences(out, comparison)
 
 
 def print_metrics(out: Console, comparison: Comparison) -> None:
     """Print the metrics that the user asked for, by their identifiers."""
-    for part, of in comparison.tables:
-        _print_heading(out, comparison, part, of)
-        _print_metrics(out, part, of, by_name=True)
+    for part, letter in comparison.tables:
+        _print_heading(out, comparison, part, letter)
+        _print_metrics(out, part, letter, by_name=True)
 
 
 def _print_users(out: Console, part: Comparison) -> None:
@@ -42,38 +43,47 @@ def _print_users(out: Console, part: Comparison) -> None:
     if not part.users:
         return
     table = TextTable(part.point_title or "by users", *(side.title for side in part.sides))
-    for title, cells in (line for section in part.users for line in lines_of(section)):
-        texts = (Text(f"{one.text} {one.mark}".rstrip(), STYLES.get(one.mark.rpartition(" ")[2], "")) for one in cells)
-        table.add_row(Padding(Text(title), (0, 0, 0, 2 * bool(cells))), *texts)
+    for section in part.users:
+        for title, cells in lines_of(section):
+            indent = 2 if cells else 0  # a line without cells is the section's heading
+            table.add_row(Padding(Text(title), (0, 0, 0, indent)), *map(_marked_text, cells))
     out.print()
     out.print(table)
 
 
-def _print_heading(out: Console, comparison: Comparison, part: Comparison, of: str) -> None:
+def _marked_text(cell: VariantCell) -> Text:
+    """A cell with its mark, in the colour of the mark's last word: `probably worse` looks like `worse`."""
+    _, _, word = cell.mark.rpartition(" ")
+    return Text(f"{cell.text} {cell.mark}".rstrip(), STYLES.get(word, ""))
+
+
+def _print_heading(out: Console, comparison: Comparison, part: Comparison, letter: str) -> None:
     if len(comparison.tables) > 1:
         out.print()
-        out.print(Text(words.against(part, of), style="bold"), soft_wrap=True)
+        out.print(Text(words.against(part, letter), style="bold"), soft_wrap=True)
 
 
-def _print_metrics(out: Console, comparison: Comparison, of: str, *, by_name: bool) -> None:
-    titles = (comparison.title("a"), comparison.title(of))
-    rows = [row for row in comparison.shown if row.of == of]
+def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name: bool) -> None:
+    titles = (comparison.title("a"), comparison.title(letter))
+    rows = [row for row in comparison.shown if row.of == letter]
     names = {row.name: row.name if by_name else title_of(row.name) for row in rows}
     if not rows:
         return
     out.print()
     table = _metrics(rows, titles, names)
-    fits = natural_width(out, table) - (GAP - SMALL_GAP) * (len(table.columns) - 1) <= out.width
-    out.print(table if fits else _metrics(rows, titles, names, to="..\n"))
+    width_with_small_gaps = natural_width(out, table) - (GAP - SMALL_GAP) * (len(table.columns) - 1)
+    if width_with_small_gaps > out.width:
+        table = _metrics(rows, titles, names, to="..\n")
+    out.print(table)
     for row in rows:
         if words.remark(row):
             out.print(f"{names[row.name]}: {words.remark(row)}", soft_wrap=True)
 
 
-def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
+def _print_pair(out: Console, comparison: Comparison, letter: str) -> None:
     """The percentiles and unchanged verdicts of one side and the baseline."""
-    titles = (comparison.title("a"), comparison.title(of))
-    points = [row for row in comparison.shift if row.of == of]
+    titles = (comparison.title("a"), comparison.title(letter))
+    points = [row for row in comparison.shift if row.of == letter]
     if points and not comparison.identical:
         out.print()
         for text in picture(points, titles[1], baseline=titles[0], width=out.width):
@@ -81,9 +91,9 @@ def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
         if out.width >= LEAST_WIDTH:
             out.print(LEGEND)
     out.print()
-    same = [row for row in comparison.judged if row.of == of and row.word in ("same", "not comparable")]
-    method = f"{words.statistic(comparison)} {words.footnote(comparison, of)}".strip()
-    for remark in (*_same(same, titles), method, words.hidden(comparison, of)):
+    same = [row for row in comparison.judged if row.of == letter and row.word in ("same", "not comparable")]
+    method = f"{words.statistic(comparison)} {words.footnote(comparison, letter)}".strip()
+    for remark in (*_same(same, titles), method, words.hidden(comparison, letter)):
         if remark:
             out.print(remark)
 
@@ -113,16 +123,22 @@ def _narrow(ranges: str) -> str:
 
 def _same(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Iterator[str]:
     """The unchanged verdicts, one line per outcome; with each side's count if only some runs have a violation."""
-    still: dict[str, list[str]] = {}
+    names_by_outcome: dict[str, list[str]] = {}
     for row in rows:
         if row.word == "not comparable" and row.kind == "expect":
             yield words.one_sided(row, titles)
         elif row.word == "not comparable" or row.p is not None:
-            yield f"{row.name}: {words.judgement(row, 'a')} on {titles[0]}, {words.judgement(row, 'b')} on {titles[1]}"
+            yield f"{row.name}: {words.both_judgements(row, titles)}"
         else:
-            still.setdefault("unknown" if row.b == "unknown" else "passed" if row.b else "failed", []).append(row.name)
-    for outcome, names in still.items():
+            names_by_outcome.setdefault(_outcome(row.b), []).append(row.name)
+    for outcome, names in names_by_outcome.items():
         yield f"{outcome} on both: {', '.join(names)}"
+
+
+def _outcome(valid: Valid) -> str:
+    if valid == "unknown":
+        return "unknown"
+    return "passed" if valid else "failed"
 
 
 def _print_differences(out: Console, comparison: Comparison) -> None:
@@ -133,9 +149,8 @@ def _print_differences(out: Console, comparison: Comparison) -> None:
     letters = [side.letter for side in comparison.sides]
     table = TextTable("what differs", *map(comparison.title, letters))
     for difference in comparison.differs[:DIFFERENCES_SHOWN]:
-        table.add_row(
-            difference.path, *(words.value_text(difference.path, difference.values[letter]) for letter in letters)
-        )
+        texts = [words.value_text(difference.path, difference.values[letter]) for letter in letters]
+        table.add_row(difference.path, *texts)
     out.print(table)
     if len(comparison.differs) > DIFFERENCES_SHOWN:
         out.print(f"and {len(comparison.differs) - DIFFERENCES_SHOWN} more: --json")

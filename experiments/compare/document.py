@@ -9,8 +9,12 @@ from splitbrain.experiments.compare.gate import gate_of
 
 
 def document_of(comparison: Comparison, fail_on: str | None = None) -> dict[str, Any]:
-    """Plain values. Only `table` has today's titles; the keys of earlier releases keep theirs."""
+    """The comparison as plain values.
+
+    The keys that earlier releases had name the sides as those did, since scripts look the titles up. Only `table` has
+    the titles of the screen, so it needs a gate of its own.
+    """
     released = comparison.with_released_titles()
-    gate = gate_of(released, fail_on).to_json() if fail_on else None
+    gate_json = gate_of(released, fail_on).to_json() if fail_on else None
     table = design_table(comparison, gate_of(comparison, fail_on) if fail_on else None)
-    return released.to_json() | in_words(released) | {"gate": gate, "table": table.to_json()}
+    return released.to_json() | in_words(released) | {"gate": gate_json, "table": table.to_json()}

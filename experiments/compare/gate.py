@@ -28,29 +28,52 @@ class Gate(NamedTuple):
 
 def gate_of(comparison: Comparison, fail_on: str) -> Gate:
     """Decide a comparison by its verdicts. `fail_on` is "worse" or "change"."""
-    failing, verb = (("worse",), "got worse") if fail_on == "worse" else (CHANGES, "changed")
+    failing_words = ("worse",) if fail_on == "worse" else CHANGES
+    verb = "got worse" if fail_on == "worse" else "changed"
     verdicts = verdicts_of(comparison)
-    if failed := [(verdict, found) for word in failing for verdict in verdicts if (found := verdict.gated(word))]:
-        verdict, found = failed[0]
-        others = list(dict.fromkeys(other.side for other, _ in failed))[1:]
-        first = quoted(found, verdict.of)[0]
-        reason = f"{verdict.side} {clause(first, verdict.of)}" + ", under unequal faults" * first.is_unearned
-        return Gate("failed", f"{reason}; {listed(others)} {verb} too" if others else reason, (verdict.of, first))
+    if failure := _failure(verdicts, failing_words, verb):
+        return failure
     if comparison.lost:
         return Gate("failed", "runs are missing")
-    if gaps := dict.fromkeys(gap for verdict in verdicts for gap in verdict.not_compared):
-        return Gate("undecided", ". Also, ".join(gaps))
-    names = [finding.title for verdict in verdicts for finding in verdict.possible if finding.word in failing]
+    if gaps := [gap for verdict in verdicts for gap in verdict.not_compared]:
+        return Gate("undecided", ". Also, ".join(dict.fromkeys(gaps)))
+
+    open_titles: list[str] = []
     for verdict in verdicts:
-        names += verdict.may_be_worse if fail_on == "worse" else [question.title for question in verdict.undecided]
-    if names:
-        question = f"whether {listed(list(dict.fromkeys(names)))} {verb}"
-        return Gate("undecided", f"too few runs to decide {question}; {_remedy(verdicts)}{_on_pairs(comparison)}")
+        open_titles += [finding.title for finding in verdict.possible if finding.word in failing_words]
+    for verdict in verdicts:
+        if fail_on == "worse":
+            open_titles += verdict.may_be_worse
+        else:
+            open_titles += [question.title for question in verdict.undecided]
+    if open_titles:
+        whether = f"whether {listed(list(dict.fromkeys(open_titles)))} {verb}"
+        return Gate("undecided", f"too few runs to decide {whether}; {_remedy(verdicts)}{_hint_on_pairs(comparison)}")
     return Gate("passed", f"nothing {verb}")
 
 
-def _on_pairs(comparison: Comparison) -> str:
-    """The same seeds take most of the noise out of a comparison."""
+def _failure(verdicts: Sequence[SideVerdict], failing_words: Sequence[str], verb: str) -> Gate | None:
+    """A failed gate that quotes the first side with such a change and names the others; None if no side has one."""
+    failures = []
+    for word in failing_words:
+        for verdict in verdicts:
+            if findings := verdict.gated(word):
+                failures.append((verdict, findings))
+    if not failures:
+        return None
+    first, findings = failures[0]
+    cause = quoted(findings, first.of)[0]
+    reason = f"{first.side} {clause(cause, first.of)}"
+    if cause.is_unearned:
+        reason += ", under unequal faults"
+    _, *other_sides = dict.fromkeys(verdict.side for verdict, _ in failures)
+    if other_sides:
+        reason += f"; {listed(other_sides)} {verb} too"
+    return Gate("failed", reason, (first.of, cause))
+
+
+def _hint_on_pairs(comparison: Comparison) -> str:
+    """Advice to use the same seeds, which takes most of the noise out of a comparison; empty if the sides do."""
     are_paired = all(matched.paired for part in comparison.parts for matched in part.matched.values())
     return "" if are_paired else "; with the same seeds on both sides, fewer do"
 

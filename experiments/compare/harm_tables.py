@@ -28,26 +28,37 @@ def harm_tables(
         skipped: points that need no table. Of several designs, one that has only such points gets none.
     """
     if not survival:
-        runs = {run.origin.run: (run.plan, run.summary) for _, own in sides for run in own if run.summary}
-        if len(sides) > 2 and not parts[0].point:  # the cells must count the runs that the table of designs does
-            parts = [replace(parts[0], sides=tuple(_with_runs(side, own) for side, own in sides))]
-        yield from filter(None, (_of_part(part, runs) for part in parts))
+        yield from _tables_of_parts(sides, parts)
         return
     titles = {side.letter: side.title for side, _ in sides}
     for design, letters, table in tables_by_design(titles, survival):
-        ids = {summary.run for _, summary in table.runs}
-        points = tuple(part.point for part in parts if not ids.isdisjoint(part.sides[0].runs))
-        if not (design and all(point in skipped for point in points)):
-            yield SidesTable(design, letters, points, harm_table(table))
+        run_ids = {summary.run for _, summary in table.runs}
+        points = tuple(part.point for part in parts if run_ids.intersection(part.sides[0].runs))
+        if design and all(point in skipped for point in points):
+            continue
+        yield SidesTable(design, letters, points, harm_table(table))
+
+
+def _tables_of_parts(sides: Sequence[ComparableSide], parts: Sequence[Comparison]) -> Iterator[SidesTable]:
+    """A table by fault for each part in which the harms of every side were measured."""
+    run_by_id: dict[str, Run] = {}
+    for _, runs in sides:
+        run_by_id.update({run.origin.run: (run.plan, run.summary) for run in runs if run.summary})
+    if len(sides) > 2 and not parts[0].point:
+        # The table of designs counts the runs without a partner too, and the cells must agree with it.
+        parts = [replace(parts[0], sides=tuple(_with_runs(side, runs) for side, runs in sides))]
+    for part in parts:
+        columns = {}
+        for side in part.sides:
+            columns[side.title] = [run_by_id[run_id] for run_id in side.runs]
+        if all(_has_measured_harms(column) for column in columns.values()):
+            letters = tuple(side.letter for side in part.sides)
+            yield SidesTable(part.point_title, letters, (part.point,), table_by_fault(columns))
 
 
 def _with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
     return replace(side, runs=tuple(run.origin.run for run in runs))
 
 
-def _of_part(part: Comparison, runs: Mapping[str, Run]) -> SidesTable | None:
-    columns = {side.title: [runs[run] for run in side.runs] for side in part.sides}
-    if not all(any(summary.impact for _, summary in own) for own in columns.values()):
-        return None
-    letters = tuple(side.letter for side in part.sides)
-    return SidesTable(part.point_title, letters, (part.point,), table_by_fault(columns))
+def _has_measured_harms(runs: Sequence[Run]) -> bool:
+    return any(summary.impact for _, summary in runs)

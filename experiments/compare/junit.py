@@ -1,6 +1,7 @@
 """A comparison as a JUnit file for CI: a worse result or a lost run is a failure, an unclear one is skipped."""
 
 import re
+from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from splitbrain.experiments.compare import words
@@ -18,75 +19,92 @@ def junit(comparison: Comparison) -> bytes:
     """One test case per verdict and metric, one for the users, and one suite per side and point that is compared."""
     root = ElementTree.Element("testsuites", name="splitbrain compare")
     names = {side.letter: side.name for side in comparison.sides}
-    gaps = {verdict.of: verdict.not_compared for verdict in verdicts_of(comparison)}
-    for part, of in comparison.tables:
-        title = ": ".join(filter(None, (part.point, f"{names[of]} against {names['a']}")))
-        suite = ElementTree.SubElement(root, "testsuite", name=_text(title))
-        titles = (part.title("a"), part.title(of))
-        for judged in (row for row in part.judged if row.of == of):
-            _judged(suite, judged, titles)
-        for metric in (row for row in (*part.shown, *part.unshown_anomalies) if row.of == of):
-            _metric(suite, metric, titles)
-        if part.undecided:  # it has a key for each side whose users are judged
-            _users(suite, comparison, part, of)
-        if comparison.warnings:
-            case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name="clients are comparable")
-            ElementTree.SubElement(case, "skipped", message=_text("; ".join(comparison.warnings)))
-        if gaps[of]:
-            case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name="all cells are comparable")
-            ElementTree.SubElement(case, "skipped", message=_text("; ".join(gaps[of])))
-        if comparison.lost:
-            case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name="all runs finished")
-            ElementTree.SubElement(case, "failure", message=_text("; ".join(comparison.lost)))
-        if notes := [*comparison.notes, *filter(None, [words.hidden(part, of)])]:
-            ElementTree.SubElement(suite, "system-out").text = _text("\n".join(notes))
-        for name, tag in (("tests", "testcase"), ("failures", "failure"), ("skipped", "skipped")):
-            suite.set(name, str(sum(1 for _ in suite.iter(tag))))
+    not_compared = {verdict.of: verdict.not_compared for verdict in verdicts_of(comparison)}
+    for part, letter in comparison.tables:
+        title = f"{names[letter]} against {names['a']}"
+        if part.point:
+            title = f"{part.point}: {title}"
+        suite = ElementTree.SubElement(root, "testsuite", name=_xml_text(title))
+        _add_results(suite, comparison, part, letter)
+        _add_problem(suite, "clients are comparable", "skipped", comparison.warnings)
+        _add_problem(suite, "all cells are comparable", "skipped", not_compared[letter])
+        _add_problem(suite, "all runs finished", "failure", comparison.lost)
+        notes = list(comparison.notes)
+        if hidden_metrics := words.hidden(part, letter):
+            notes.append(hidden_metrics)
+        if notes:
+            ElementTree.SubElement(suite, "system-out").text = _xml_text("\n".join(notes))
+        for attribute, tag in (("tests", "testcase"), ("failures", "failure"), ("skipped", "skipped")):
+            suite.set(attribute, str(len(list(suite.iter(tag)))))
     ElementTree.indent(root)
     data: bytes = ElementTree.tostring(root, encoding="utf-8", xml_declaration=True)
     return data + b"\n"
 
 
-def _users(suite: ElementTree.Element, comparison: Comparison, part: Comparison, of: str) -> None:
+def _add_results(suite: ElementTree.Element, comparison: Comparison, part: Comparison, letter: str) -> None:
+    """Add a case for each of a side's verdicts and metrics, and one for its users."""
+    titles = (part.title("a"), part.title(letter))
+    for judged in part.judged:
+        if judged.of == letter:
+            _add_judged(suite, judged, titles)
+    for metric in (*part.shown, *part.unshown_anomalies):
+        if metric.of == letter:
+            _add_metric(suite, metric, titles)
+    if part.undecided:  # it has a key for each side whose users are judged
+        _add_users(suite, comparison, part, letter)
+
+
+def _add_problem(suite: ElementTree.Element, name: str, tag: str, messages: Sequence[str]) -> None:
+    """Add a case on the runs themselves, but only if there is something to report."""
+    if messages:
+        case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name=name)
+        ElementTree.SubElement(case, tag, message=_xml_text("; ".join(messages)))
+
+
+def _add_users(suite: ElementTree.Element, comparison: Comparison, part: Comparison, letter: str) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.users", name="no users are worse off")
-    found = [
-        finding for finding in quoted_findings(comparison, part, of) if finding.word == "worse" and finding.measure
-    ]
-    if losses := [clause(finding, of) for finding in found if finding.is_confirmed]:
-        _ended(case, "worse", "; ".join(dict.fromkeys(losses)))
-    elif possible := [finding.label for finding in found]:
-        _ended(case, "too few runs to say", "; ".join(possible))
-    elif titles := part.undecided[of].may_be_worse:
-        _ended(case, "too few runs to say", "; ".join(titles))
-    elif has_few_requests(part, of):
-        _ended(case, "unknown", FEW_REQUESTS)
+    findings = quoted_findings(comparison, part, letter)
+    losses = [finding for finding in findings if finding.word == "worse" and finding.measure]
+    confirmed_clauses = [clause(loss, letter) for loss in losses if loss.is_confirmed]
+    if confirmed_clauses:
+        _set_result(case, "worse", "; ".join(dict.fromkeys(confirmed_clauses)))
+    elif losses:
+        _set_result(case, "too few runs to say", "; ".join(loss.label for loss in losses))
+    elif titles := part.undecided[letter].may_be_worse:
+        _set_result(case, "too few runs to say", "; ".join(titles))
+    elif has_few_requests(part, letter):
+        _set_result(case, "unknown", FEW_REQUESTS)
 
 
-def _judged(suite: ElementTree.Element, row: JudgedRow, titles: tuple[str, str]) -> None:
-    case = ElementTree.SubElement(suite, "testcase", classname=f"compare.{row.kind}", name=_text(row.name))
-    message = f"{words.judgement(row, 'a')} on {titles[0]}, {words.judgement(row, 'b')} on {titles[1]}"
-    _ended(case, row.word, ", ".join(filter(None, (message, row.note))))
+def _add_judged(suite: ElementTree.Element, row: JudgedRow, titles: tuple[str, str]) -> None:
+    case = ElementTree.SubElement(suite, "testcase", classname=f"compare.{row.kind}", name=_xml_text(row.name))
+    message = words.both_judgements(row, titles)
+    if row.note:
+        message += f", {row.note}"
+    _set_result(case, row.word, message)
 
 
-def _metric(suite: ElementTree.Element, row: MetricRow, titles: tuple[str, str]) -> None:
-    case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_text(row.name))
+def _add_metric(suite: ElementTree.Element, row: MetricRow, titles: tuple[str, str]) -> None:
+    case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_xml_text(row.name))
     values = ", ".join(f"{value} on {title}" for value, title in zip(words.values(row), titles, strict=True))
-    message = ", ".join(filter(None, (values, words.change(row), words.interval(row), words.remark(row))))
+    message = ", ".join(text for text in (values, words.change(row), words.interval(row), words.remark(row)) if text)
     if row.votes:
-        _ended(case, words.assessment(row), message, fails=row.looks == "worse")
+        _set_result(case, words.assessment(row), message, fails=row.looks == "worse")
     else:
-        ElementTree.SubElement(case, "system-out").text = _text(f"{words.assessment(row)}: {message}")
+        ElementTree.SubElement(case, "system-out").text = _xml_text(f"{words.assessment(row)}: {message}")
 
 
-def _ended(case: ElementTree.Element, word: str, message: str, *, fails: bool = False) -> None:
+def _set_result(case: ElementTree.Element, word: str, message: str, *, fails: bool = False) -> None:
+    """Let a case fail, be skipped or pass, according to a classification such as `worse`."""
+    text = _xml_text(f"{word}: {message}")
     if fails or word == "worse":
-        ElementTree.SubElement(case, "failure", message=_text(f"{word}: {message}"))
+        ElementTree.SubElement(case, "failure", message=text)
     elif word in UNCLEAR:
-        ElementTree.SubElement(case, "skipped", message=_text(f"{word}: {message}"))
+        ElementTree.SubElement(case, "skipped", message=text)
     else:
-        ElementTree.SubElement(case, "system-out").text = _text(f"{word}: {message}")
+        ElementTree.SubElement(case, "system-out").text = text
 
 
-def _text(text: str) -> str:
+def _xml_text(text: str) -> str:
     """Replace the characters that XML does not allow."""
     return NOT_XML.sub("?", text)

@@ -24,26 +24,31 @@ def with_shared_limits(sides: Collection[Sequence[StoredRun]], tables: Mapping[s
 def _limits_ns(runs: Sequence[StoredRun], tables: Mapping[str, Table]) -> dict[Group, float]:
     """Each group's median wait before the faults plus its margin, as a median over a side's runs."""
     limits_ns: dict[Group, list[float]] = {}
-    for run in (run for run in runs if run.origin.run in tables):
-        table, margins_ns = tables[run.origin.run], _margins_ns(run.plan)
-        until_ns = min((fault.span.begin_ns for fault in table.faults), default=inf)
+    for run in runs:
+        if run.origin.run not in tables:
+            continue
+        table = tables[run.origin.run]
+        margins_ns = _margins_ns(run.plan)
+        first_fault_ns = min((fault.span.begin_ns for fault in table.faults), default=inf)
         for group, rows in table.requests.items():
-            is_usual = rows.answered & (rows.due_ns >= table.span.begin_ns) & (rows.ended_ns <= until_ns)
+            is_usual = rows.answered & (rows.due_ns >= table.span.begin_ns) & (rows.ended_ns <= first_fault_ns)
             if is_usual.any():
                 (usual_ms,) = percentiles(rows.waits_ms[is_usual], rows.sizes[is_usual], 50)
-                limits_ns.setdefault(group, []).append(usual_ms * 1e6 + margins_ns.get(group.workload, LATE_MARGIN_NS))
-    return {group: median(of_runs) for group, of_runs in limits_ns.items()}
+                margin_ns = margins_ns.get(group.workload, LATE_MARGIN_NS)
+                limits_ns.setdefault(group, []).append(usual_ms * 1e6 + margin_ns)
+    return {group: median(run_limits_ns) for group, run_limits_ns in limits_ns.items()}
 
 
 def _margins_ns(plan: Plan) -> dict[str, int]:
-    """By workload. The stored settings are read, since a user's class may no longer load."""
+    """Each workload's `late_margin`. It is read from the stored settings, since a user's class may no longer load."""
     margins = {workload.called: workload.settings.get("late_margin_ns") for workload in plan.workloads}
     return {name: margin_ns for name, margin_ns in margins.items() if isinstance(margin_ns, int)}
 
 
 def _limited(table: Table, limits_ns: Mapping[Group, float]) -> Table:
-    requests = {
-        group: rows._replace(served=rows.served & (rows.ended_ns - rows.due_ns <= limits_ns.get(group, inf)))
-        for group, rows in table.requests.items()
-    }
+    """The table in which a request that took longer than its group's limit is not served."""
+    requests = {}
+    for group, rows in table.requests.items():
+        is_in_time = rows.ended_ns - rows.due_ns <= limits_ns.get(group, inf)
+        requests[group] = rows._replace(served=rows.served & is_in_time)
     return replace(table, requests=requests)

@@ -13,29 +13,38 @@ LEADER_SETTINGS = ("first_leader", *LASTING_CHOICES)
 def first_leaders(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, tuple[str, ...]]:
     """The regions of each side's first leaders, if the sides have the same servers and some side chose none."""
     plans = [run.plan for runs in sides.values() for run in runs]
-    if len({plan.cluster.regions for plan in plans}) > 1 or all(map(_chooses_leader, plans)):
+    has_other_servers = len({plan.cluster.regions for plan in plans}) > 1
+    if has_other_servers or all(_sets_any(plan, LEADER_SETTINGS) for plan in plans):
         return {}
-    regions = {side: {run.summary.first_leader for run in runs if run.summary} for side, runs in sides.items()}
-    return {side: tuple(sorted(filter(None, of_side))) for side, of_side in regions.items()}
+    regions_by_letter = {}
+    for letter, runs in sides.items():
+        regions = {run.summary.first_leader for run in runs if run.summary and run.summary.first_leader}
+        regions_by_letter[letter] = tuple(sorted(regions))
+    return regions_by_letter
 
 
-def _chooses_leader(plan: Plan) -> bool:
-    return any(part.system.settings.get(name) for part in plan.parts for name in LEADER_SETTINGS)
+def _sets_any(plan: Plan, names: Sequence[str]) -> bool:
+    """Whether some service of a plan has one of these settings."""
+    return any(service.system.settings.get(name) for service in plan.parts for name in names)
 
 
-def ends_with_other_leader(part: Comparison, of: str) -> bool:
-    """Whether one run a side began with its leader in the same region, and chance then elected one elsewhere."""
-    matched = part.matched.get(of)
+def ends_with_other_leader(part: Comparison, letter: str) -> bool:
+    """Whether two single runs began with their leaders in the same regions, but by chance ended with different ones."""
+    matched = part.matched.get(letter)
     if not matched or len(matched.a) != 1 or len(matched.b) != 1:
         return False
-    a, b = runs = matched.a[0], matched.b[0]
-    settings = (service.system.settings for run in runs for service in run.plan.parts)
-    if any(chosen.get(name) for chosen in settings for name in LASTING_CHOICES):
+    baseline_run, side_run = matched.a[0], matched.b[0]
+    if any(_sets_any(run.plan, LASTING_CHOICES) or not run.plan.chaos for run in (baseline_run, side_run)):
         return False
-    old, new = map(_leaders_regions, runs)
-    return bool(a.plan.chaos and b.plan.chaos and old and new) and old[0] == new[0] and old[-1] != new[-1]
+    baseline_regions, side_regions = _leaders_regions(baseline_run), _leaders_regions(side_run)
+    if not baseline_regions or not side_regions:
+        return False
+    return baseline_regions[0] == side_regions[0] and baseline_regions[-1] != side_regions[-1]
 
 
 def _leaders_regions(run: StoredRun) -> list[set[str]]:
+    """The regions that had a leader, after each change of leaders in a run."""
     timeline = run.summary.effects.timeline if run.summary and run.summary.effects else None
-    return [set(steps.regions.values()) for steps in timeline.leaders if steps.regions] if timeline else []
+    if not timeline:
+        return []
+    return [set(steps.regions.values()) for steps in timeline.leaders if steps.regions]

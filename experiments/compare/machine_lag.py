@@ -62,10 +62,13 @@ class CellLag:
 
 def _explains(worse: Counts, better: Counts, *, without_lag: Counts) -> bool:
     """Whether lag accounts for enough of the difference between the runs of two sides."""
-    value, other, best = (_mean(values) for values in (worse, better, without_lag))
-    if value is None or other is None or value == other:
+    worse_mean, better_mean, mean_without_lag = _mean(worse), _mean(better), _mean(without_lag)
+    if worse_mean is None or better_mean is None or worse_mean == better_mean:
         return False
-    return best is None or (value - best) / (value - other) >= EXPLAINS
+    if mean_without_lag is None:  # the effect of the lag is unknown, so it may be all of the difference
+        return True
+    explained_share = (worse_mean - mean_without_lag) / (worse_mean - better_mean)
+    return explained_share >= EXPLAINS
 
 
 def _mean(values: Counts) -> float | None:
@@ -94,7 +97,8 @@ def without_lag_changes(part: Comparison, matched: Mapping[str, Matched]) -> Com
 
 
 def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
-    metric, word = metric_definition(row.name), row.looks or row.word
+    metric = metric_definition(row.name)
+    word = row.looks or row.word
     if word not in CHANGES or metric.is_anomaly:
         return False
     if is_about_staleness(metric) and not (row.a and row.b):
@@ -120,7 +124,7 @@ def _is_expectation_due_to_lag(row: JudgedRow, matched: Matched) -> bool:
 
 
 def _worse_and_better(word: str, matched: Matched) -> list[tuple[Sequence[StoredRun], Sequence[StoredRun]]]:
-    """The runs of both sides. In a metric without a better direction, either side may be the worse."""
+    """The runs of the worse side and of the better one. A metric without a better direction gives both orders."""
     if word == "worse":
         return [(matched.b, matched.a)]
     if word == "better":

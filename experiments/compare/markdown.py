@@ -25,68 +25,86 @@ def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = F
         if title:
             lines += ("", f"**{escaped(title)}**")
         lines += ("", *markdown_lines(table))
-    lines += (line for part in comparison.parts if full and part.users for line in _users(part))
-    if full or (requested and not has_design_table(comparison)):
-        for part, of in comparison.tables:
-            lines += ("", f"**{escaped(words.against(part, of))}**", "")
-            lines += _metrics(part, of, by_name=requested)
-            lines += _details(part, of) if full else ()
-    lines += _differences(comparison) if full else ()
-    lines += (line for warning in comparison.warnings for line in ("", f"> **Warning:** {escaped(warning)}"))
-    lines += (line for note in comparison.notes for line in ("", f"Note: {escaped(note)}"))
+    if full:
+        lines += _details(comparison, by_name=requested)
+    elif requested and not has_design_table(comparison):
+        for part, letter in comparison.tables:
+            lines += _metrics(part, letter, by_name=True)
+    for warning in comparison.warnings:
+        lines += ("", f"> **Warning:** {escaped(warning)}")
+    for note in comparison.notes:
+        lines += ("", f"Note: {escaped(note)}")
     if has_design_table(comparison):
         lines += ("", *markdown_table(design_table(comparison, gate)))
     else:
-        lines += (line for text in verdict(comparison) for line in ("", f"**{escaped(text)}**"))
+        for text in verdict(comparison):
+            lines += ("", f"**{escaped(text)}**")
     if gate:
         lines += ("", f"**{escaped(str(gate))}**")
     return "\n".join(lines) + "\n"
 
 
+def _details(comparison: Comparison, *, by_name: bool) -> Iterator[str]:
+    """What `--full` adds: the users, each side against the baseline, and what differs."""
+    for part in comparison.parts:
+        if part.users:
+            yield from _users(part)
+    for part, letter in comparison.tables:
+        yield from _metrics(part, letter, by_name=by_name)
+        if footnote := words.footnote(part, letter):
+            yield ""
+            yield footnote
+    if comparison.differs:
+        yield from _differences(comparison)
+
+
 def _users(part: Comparison) -> Iterator[str]:
     """The table of users, window by window."""
-    yield from (
-        "",
-        _row(part.point_title, *(side.title for side in part.sides)),
-        _row(*["---"] * (len(part.sides) + 1)),
-    )
-    for title, cells in (line for section in part.users for line in screen.lines_of(section)):
-        texts = [_cell(cell) for cell in cells] or [""] * len(part.sides)
-        yield f"| {' | '.join(('&emsp;' * bool(cells) + escaped(title), *texts))} |"
+    yield ""
+    yield from _head(part.point_title, *(side.title for side in part.sides))
+    for section in part.users:
+        for title, cells in screen.lines_of(section):
+            if cells:
+                texts = [f"&emsp;{escaped(title)}", *map(_cell, cells)]
+            else:  # the section's heading
+                texts = [escaped(title), *("" for _ in part.sides)]
+            yield f"| {' | '.join(texts)} |"
 
 
 def _cell(cell: VariantCell) -> str:
     return f"{escaped(cell.text)} **{cell.mark}**" if cell.mark else escaped(cell.text)
 
 
-def _details(comparison: Comparison, of: str) -> Iterator[str]:
-    if line := words.footnote(comparison, of):
-        yield from ("", line)
-
-
 def _differences(comparison: Comparison) -> Iterator[str]:
-    if comparison.differs:
-        letters = [side.letter for side in comparison.sides]
+    letters = [side.letter for side in comparison.sides]
+    yield ""
+    yield from _head("what differs", *map(comparison.title, letters))
+    for difference in comparison.differs[:DIFFERENCES_SHOWN]:
+        texts = [words.value_text(difference.path, difference.values[letter]) for letter in letters]
+        yield _row(difference.path, *texts)
+    if len(comparison.differs) > DIFFERENCES_SHOWN:
         yield ""
-        yield _row("what differs", *map(comparison.title, letters))
-        yield _row(*["---"] * (len(letters) + 1))
-        for difference in comparison.differs[:DIFFERENCES_SHOWN]:
-            yield _row(
-                difference.path, *(words.value_text(difference.path, difference.values[letter]) for letter in letters)
-            )
-        if len(comparison.differs) > DIFFERENCES_SHOWN:
-            yield ""
-            yield f"and {len(comparison.differs) - DIFFERENCES_SHOWN} more"
+        yield f"and {len(comparison.differs) - DIFFERENCES_SHOWN} more"
 
 
-def _metrics(comparison: Comparison, of: str, *, by_name: bool) -> Iterator[str]:
-    yield _row("", comparison.title("a"), comparison.title(of), *words.CHANGE_HEADS, "")
+def _metrics(part: Comparison, letter: str, *, by_name: bool) -> Iterator[str]:
+    """The table of a side's metrics against the baseline, under its heading."""
+    yield from ("", f"**{escaped(words.against(part, letter))}**", "")
+    yield _row("", part.title("a"), part.title(letter), *words.CHANGE_HEADS, "")
     yield "|---|--:|--:|--:|:-:|---|"
-    for row in comparison.shown:
-        if row.of == of:
+    for row in part.shown:
+        if row.of == letter:
             name = row.name if by_name else title_of(row.name)
-            assessment = "; ".join(filter(None, (_strong(words.assessment(row)), escaped(words.remark(row)))))
+            assessment = _strong(words.assessment(row))
+            if remark := escaped(words.remark(row)):
+                assessment += f"; {remark}"
             yield f"{_row(name, *words.values(row), words.change(row), words.interval(row))} {assessment} |"
+
+
+def _head(*titles: str) -> Iterator[str]:
+    """The first two lines of a table."""
+    yield _row(*titles)
+    yield _row(*("---" for _ in titles))
 
 
 def _strong(word: str) -> str:

@@ -28,36 +28,44 @@ MEASURES: Mapping[Slot, tuple[Measure, ...]] = {
 """For each kind of harm its own measure, and then the others that include it."""
 
 
-def with_new_harms(findings: list[Finding], part: Comparison, of: str) -> list[Finding]:
-    """The findings on users, and one for each new kind of harm that they don't have as surely."""
-    if (matched := part.matched.get(of)) is None:
+def with_new_harms(findings: list[Finding], part: Comparison, letter: str) -> list[Finding]:
+    """The findings on users, and one for each new kind of harm that none of them states at least as surely."""
+    matched = part.matched.get(letter)
+    if matched is None:
         return findings
+    findings = list(findings)
     for slot, measures in MEASURES.items():
-        if new := _finding(slot, matched, of, part.point_title):
-            alike = (finding for finding in findings if finding.measure in measures and finding.word == new.word)
-            if not any(finding.certainty >= new.certainty for finding in alike):
-                findings = [*findings, new]
+        new = _finding(slot, matched, letter, part.point_title)
+        if new is None:
+            continue
+        similar = [finding for finding in findings if finding.measure in measures and finding.word == new.word]
+        if not any(finding.certainty >= new.certainty for finding in similar):
+            findings.append(new)
     return findings
 
 
-def _finding(slot: Slot, matched: Matched, of: str, point: str) -> Finding | None:
-    a, b = _shares(slot, matched.a), _shares(slot, matched.b)
-    harmed, spared = (b, a) if any(b) else (a, b)
-    if not spared or any(spared) or not is_in_most(harmed):
+def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding | None:
+    """The finding on one kind of harm; None unless most runs of one side have it, and no run of the other."""
+    baseline_shares, side_shares = _shares(slot, matched.a), _shares(slot, matched.b)
+    is_worse = any(side_shares)
+    harmed_shares = side_shares if is_worse else baseline_shares
+    other_shares = baseline_shares if is_worse else side_shares
+    if not other_shares or any(other_shares) or not is_in_most(harmed_shares):
         return None
     measure = MEASURES[slot][0]
-    is_probable = measure is not STALE and _is_probable(harmed, matched, is_baseline=any(a))
+    is_probable = measure is not STALE and _is_probable(harmed_shares, matched, is_baseline=not is_worse)
+    spreads = {"a": over_seeds(baseline_shares), letter: over_seeds(side_shares)}
     return Finding(
-        word="worse" if any(b) else "better",
+        word="worse" if is_worse else "better",
         certainty=Certainty.PROBABLE if is_probable else Certainty.POSSIBLE,
         kind="users",
         name=measure.name,
         title=measure.title,
-        texts=side_texts({"a": over_seeds(a), of: over_seeds(b)}, measure.text, as_range=False),
-        values=(median(a), median(b)),
+        texts=side_texts(spreads, measure.text, as_range=False),
+        values=(median(baseline_shares), median(side_shares)),
         point=point,
         measure=measure,
-        size=measure.level(median(harmed)),
+        size=measure.level(median(harmed_shares)),
     )
 
 
@@ -77,8 +85,10 @@ def _is_probable(shares: Sequence[float], matched: Matched, *, is_baseline: bool
 
     Source: Fisher's exact test.
     """
-    seeds_a, seeds_b = (len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
-    seeds = seeds_a if is_baseline else seeds_b
-    harmed = seeds * sum(map(bool, shares)) // len(shares)
-    chance = comb(seeds, harmed) / comb(seeds_a + seeds_b, harmed)
+    baseline_seeds = len({run.plan.seed for run in matched.a})
+    side_seeds = len({run.plan.seed for run in matched.b})
+    seeds = baseline_seeds if is_baseline else side_seeds
+    harmed_runs = sum(1 for share in shares if share)
+    harmed_seeds = seeds * harmed_runs // len(shares)  # a seed may have several runs
+    chance = comb(seeds, harmed_seeds) / comb(baseline_seeds + side_seeds, harmed_seeds)
     return chance <= PROBABLE_P and (matched.is_controlled or differ_in_design(matched))

@@ -3,10 +3,12 @@
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.experiments.compare.comparison import Side
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, by_point, unmatched
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.store import StoredRun
 
 
 def limits_of(
@@ -20,49 +22,84 @@ def limits_of(
                 f"{side.title}: the machine was too small for {side.too_small} of {len(side.runs)} runs; "
                 "what they say of performance is left out"
             )
-    of_pairs: list[str] = []
-    for other in sides[1:]:
-        of_pairs += _notes_on_pair(sides[0], other, matched[other.side.letter], in_cells, is_only_pair=len(sides) == 2)
-    yield from dict.fromkeys(of_pairs)
-    times: dict[str, set[tuple[int, int]]] = {}  # by row, since only the runs of one row are compared
-    for run in (run for entry in sides for run in entry.runs):
-        row = run.plan.scenario.name if run.plan.scenario and in_cells else ""
-        times.setdefault(row, set()).add((run.plan.warm_up_ns, run.plan.duration_ns))
-    if any(len(of_row) > 1 for of_row in times.values()):
+    baseline, *others = sides
+    notes_on_pairs: list[str] = []
+    for other in others:
+        pair = matched[other.side.letter]
+        notes_on_pairs += _notes_on_seeds(baseline.side, other.side, pair)
+        notes_on_pairs += _notes_on_partners(baseline, other, pair, in_cells, is_only_pair=len(others) == 1)
+        notes_on_pairs += _notes_on_load(baseline.side, other.side, pair)
+    yield from dict.fromkeys(notes_on_pairs)
+
+    runs = [run for side in sides for run in side.runs]
+    if _differ_in_times(runs, by_scenario=bool(in_cells)):
         yield "the runs differ in duration or warm-up, so users are compared in the time that all measured"
-    origins = [run.origin for entry in sides for run in entry.runs]
-    has_one_code = all(origin.sources and origin.sources == origins[0].sources for origin in origins)
-    if not has_one_code and any(origin.commit and origin.commit.endswith("-dirty") for origin in origins):
+    if _may_differ_in_uncommitted_code(runs):
         yield "a run's code had uncommitted changes, so equal commits need not mean equal code"
 
 
 def notes_on_means(parts: Iterable[Mapping[str, Matched]]) -> Iterator[str]:
-    counts = {len(by_point(runs)) for matched in parts for pair in matched.values() for runs in (pair.a, pair.b)}
-    for count in sorted(counts - {0, 1}):
+    """A note if a side's value for a seed is a mean over several variants or matrix points."""
+    point_counts: set[int] = set()
+    for matched in parts:
+        for pair in matched.values():
+            point_counts.update((len(by_point(pair.a)), len(by_point(pair.b))))
+    for count in sorted(point_counts - {0, 1}):
         yield f"a seed's values are means over {count} variants or points of a matrix; each may change differently"
 
 
-def _notes_on_pair(
-    a: ComparableSide, b: ComparableSide, matched: Matched, in_cells: Collection[str], *, is_only_pair: bool
-) -> Iterator[str]:
-    both = f"{a.side.title} and {b.side.title}"
-    if not matched.paired and max(len(set(entry.side.seeds)) for entry in (a, b)) > 1:
-        shared = "no seed" if set(a.side.seeds).isdisjoint(b.side.seeds) else "too few seeds"
+def _differ_in_times(runs: Sequence[StoredRun], *, by_scenario: bool) -> bool:
+    """Whether runs that are compared differ in duration or warm-up. Runs of different scenarios never are compared."""
+    times_by_scenario: dict[str, set[tuple[int, int]]] = {}
+    for run in runs:
+        scenario = run.plan.scenario.name if run.plan.scenario and by_scenario else ""
+        times_by_scenario.setdefault(scenario, set()).add((run.plan.warm_up_ns, run.plan.duration_ns))
+    return any(len(times_ns) > 1 for times_ns in times_by_scenario.values())
+
+
+def _may_differ_in_uncommitted_code(runs: Sequence[StoredRun]) -> bool:
+    origins = [run.origin for run in runs]
+    has_same_sources = all(origin.sources and origin.sources == origins[0].sources for origin in origins)
+    return not has_same_sources and any(origin.commit and origin.commit.endswith("-dirty") for origin in origins)
+
+
+def _notes_on_seeds(baseline: Side, side: Side, matched: Matched) -> Iterator[str]:
+    """A note if the runs can't be paired by seed, although some side has several seeds."""
+    baseline_seeds, side_seeds = set(baseline.seeds), set(side.seeds)
+    if not matched.paired and max(len(baseline_seeds), len(side_seeds)) > 1:
+        both = f"{baseline.title} and {side.title}"
+        shared = "too few seeds" if baseline_seeds & side_seeds else "no seed"
         yield f"{both} share {shared}, so runs can't be paired; with the same seeds fewer would do"
-    named = 0  # runs of the variants that a note names
-    for this, other, kept in ((a, b, matched.a), (b, a, matched.b)):
-        names = unmatched(this.runs, kept)
-        alone = [run for run in this.runs if point_name(run.plan) in names]
-        named += len(alone)
-        if any(run.origin.run in in_cells for run in alone):
+
+
+def _notes_on_partners(
+    baseline: ComparableSide, side: ComparableSide, matched: Matched, in_cells: Collection[str], *, is_only_pair: bool
+) -> Iterator[str]:
+    """Notes on the runs without a partner. Whole variants and matrix points are named; other runs are counted."""
+    named_runs = 0
+    for this, other, kept_runs in ((baseline, side, matched.a), (side, baseline, matched.b)):
+        unmatched_points = unmatched(this.runs, kept_runs)
+        unmatched_runs = [run for run in this.runs if point_name(run.plan) in unmatched_points]
+        named_runs += len(unmatched_runs)
+        if any(run.origin.run in in_cells for run in unmatched_runs):
             yield "where the places of a scenario differ, the shared and the worst ones are compared"
-        if names := unmatched([run for run in alone if run.origin.run not in in_cells], ()):
-            yield f"left out of {this.side.title}, with no partner in {other.side.title}: {', '.join(names)}"
-    if matched.alone > named and is_only_pair:  # the table of designs counts all runs, and says so
+        left_out_runs = [run for run in unmatched_runs if run.origin.run not in in_cells]
+        if left_out_points := unmatched(left_out_runs, ()):
+            yield f"left out of {this.side.title}, with no partner in {other.side.title}: {', '.join(left_out_points)}"
+    other_runs = matched.alone - named_runs
+    if other_runs > 0 and is_only_pair:  # the table of more sides counts all runs, and says so
         why = "no partner of their seed and variant" if matched.paired else "a shared seed or no partner"
-        yield f"left out of {both}: {counted(matched.alone - named, 'run')} with {why}"
-    real = [[run for run in runs if is_real_time(run.plan)] for runs in (matched.a, matched.b)]
-    groups = [{run.origin.group for run in runs} for runs in real]
-    if all(groups) and groups[0].isdisjoint(groups[1]):
-        where = " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for runs in real for run in runs))
+        yield f"left out of {baseline.side.title} and {side.side.title}: {counted(other_runs, 'run')} with {why}"
+
+
+def _notes_on_load(baseline: Side, side: Side, matched: Matched) -> Iterator[str]:
+    """A note if both sides ran in real time, but in different groups, so that the machine's load may have changed."""
+    baseline_runs = [run for run in matched.a if is_real_time(run.plan)]
+    side_runs = [run for run in matched.b if is_real_time(run.plan)]
+    baseline_groups = {run.origin.group for run in baseline_runs}
+    side_groups = {run.origin.group for run in side_runs}
+    if baseline_groups and side_groups and baseline_groups.isdisjoint(side_groups):
+        both = f"{baseline.title} and {side.title}"
+        fabrics = dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for run in (*baseline_runs, *side_runs))
+        where = " and ".join(fabrics)
         yield f"{both} ran on {where} at different times; the intervals don't allow for a change in the machine's load"

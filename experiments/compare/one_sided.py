@@ -20,13 +20,17 @@ def differ_in_design(matched: Matched) -> bool:
     changes = differences({"a": matched.a, "b": matched.b})
     if any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes):
         return True
-    code_a, code_b = ({file for run in runs for file in code_of(run.path).items()} for runs in (matched.a, matched.b))
-    return code_a != code_b
+    return _code_files(matched.a) != _code_files(matched.b)
+
+
+def _code_files(runs: Sequence[StoredRun]) -> set[tuple[str, str]]:
+    """Each version of each of the user's files that some of these runs used."""
+    return {file for run in runs for file in code_of(run.path).items()}
 
 
 def is_in_most(counts: Counts) -> bool:
-    """Whether more than half of the runs have some."""
-    return 2 * sum(map(bool, counts)) > len(counts)
+    """Whether more than half of the runs have a count above zero."""
+    return 2 * sum(1 for count in counts if count) > len(counts)
 
 
 def is_new_anomaly(matched: Matched, a: Counts, b: Counts) -> bool:
@@ -48,16 +52,19 @@ def is_new_staleness(matched: Matched, a: Counts, b: Counts) -> bool:
     """
     if any(a) == any(b):
         return False
-    counts, runs, others = (a, matched.a, matched.b) if any(a) else (b, matched.b, matched.a)
+    if any(a):
+        counts, runs, other_runs = a, matched.a, matched.b
+    else:
+        counts, runs, other_runs = b, matched.b, matched.a
     if matched.is_controlled:
         return len({run.plan.seed for run in runs}) >= FEWEST or _total(counts) >= LEAST_STALE_READS
-    usual_lag_ms = median(map(_lag_ms, others))
+    usual_lag_ms = median(map(_lag_ms, other_runs))
     counts = [None if _is_due_to_lag(run, usual_lag_ms) else count for run, count in zip(runs, counts, strict=True)]
     return _total(counts) >= LEAST_STALE_READS and is_in_most(counts) and differ_in_design(matched)
 
 
 def _total(counts: Counts) -> int:
-    return round(sum(filter(None, counts)))
+    return round(sum(count for count in counts if count))
 
 
 def _lag_ms(run: StoredRun) -> float:

@@ -19,28 +19,36 @@ def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a", width: in
     if not rows:
         return
     span = _span(rows)
-    low, high = (relative(ratio) for ratio in (exp(-span), exp(span)))
-    left, right = f"{low} ", f" {high}"
-    half = COLUMNS // 2
-    axis = left.ljust(half, ".") + "0" + right.rjust(COLUMNS - half - 1, ".")
     has_scale = width >= LEAST_WIDTH
     if max(len(baseline), len(of)) > TITLE_WIDTH:
         yield f"from {baseline} to {of}:"
         baseline, of = "from", "to"
-    yield f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}" + has_scale * f"  {axis}"
+    heading = f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}"
+    yield f"{heading}  {_axis(span)}" if has_scale else heading
     for row in rows:
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
         values = " ".join(format_value(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
-        yield f"{name:<8} {values} {relative(row.ratio):>8}" + has_scale * f"  {_bar(row, span)}".rstrip()
+        line = f"{name:<8} {values} {relative(row.ratio):>8}"
+        yield f"{line}  {_bar(row, span).rstrip()}" if has_scale else line
         if counts := missing_text(row):
             yield f"  {counts}"
 
 
+def _axis(span: float) -> str:
+    """The heading of the scale: `-20.0% ......0...... +25.0%`."""
+    half = COLUMNS // 2
+    left = f"{relative(exp(-span))} ".ljust(half, ".")
+    right = f" {relative(exp(span))}".rjust(COLUMNS - half - 1, ".")
+    return f"{left}0{right}"
+
+
 def _span(rows: Sequence[ShiftRow]) -> float:
     """The scale's extent to either side, as a log ratio. It covers all changes, and intervals up to twice as far."""
-    changes = max(abs(log(row.ratio)) for row in rows)
-    ends = [abs(log(end)) for row in rows for end in (row.low, row.high) if end]
-    reach = max(changes, min(max(ends, default=0.0), max(2 * changes, LEAST_SPAN)))
+    largest_change = max(abs(log(row.ratio)) for row in rows)
+    interval_ends = [end for row in rows for end in (row.low, row.high)]
+    farthest_end = max((abs(log(end)) for end in interval_ends if end), default=0.0)
+    limit_for_intervals = max(2 * largest_change, LEAST_SPAN)
+    reach = max(largest_change, min(farthest_end, limit_for_intervals))
     return min(WIDEST_SPAN, max(LEAST_SPAN, reach))
 
 

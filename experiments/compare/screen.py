@@ -1,10 +1,10 @@
 """The plain texts around the tables of harms, which the terminal, Markdown and the page lay out."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare import words
-from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.comparison import Comparison, Difference, Side
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.setups import CODE
 from splitbrain.experiments.compare.user_changes import Section
@@ -27,28 +27,37 @@ def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
         return [comparison.heading, *map(words.side_text, comparison.sides), *comparison.what_ran]
     if len(comparison.sides) > 2:  # their table has the settings
         return [comparison.heading]
-    return ["; ".join(filter(None, (comparison.heading, _differences(comparison))))]
+    differences = _differences(comparison)
+    return [f"{comparison.heading}; {differences}" if comparison.heading else differences]
 
 
 def _differences(comparison: Comparison) -> str:
-    settings = [difference for difference in comparison.differs if difference.path not in NO_SETTINGS]
-    if not settings:
+    """A clause on what differs: the settings, or else the user's files, or else anything, such as the commit."""
+    differences = [difference for difference in comparison.differs if difference.path not in NO_SETTINGS]
+    if not differences:
         if files := _edited_files(comparison):
             return f"the sides differ in {words.listed(files)}"
-        settings = list(comparison.differs)
-    if not settings:
+        differences = list(comparison.differs)
+    if not differences:
         return "nothing differs"
-    if len(settings) > 1:
-        paths = (each.path if len(settings) <= MOST_SETTINGS else each.path.partition(".")[0] for each in settings)
-        return f"the sides differ in {words.listed(list(dict.fromkeys(paths)))}"
-    path, values = settings[0].path, settings[0].values.values()
-    texts = ", ".join(words.value_text(path, value) for value in values)
-    is_plain = not any(isinstance(value, dict | list | tuple) for value in values)
-    is_in_titles = all(
-        words.value_text(path, value) in side.title for value, side in zip(values, comparison.sides, strict=True)
-    )
-    is_news = is_plain and len(texts) <= LONGEST_VALUES and not is_in_titles
-    return f"the sides differ in {path}{f' ({texts})' * is_news}"
+    if len(differences) == 1:
+        return f"the sides differ in {_path_with_values(differences[0], comparison.sides)}"
+    paths = [difference.path for difference in differences]
+    if len(paths) > MOST_SETTINGS:
+        paths = [path.partition(".")[0] for path in paths]
+    return f"the sides differ in {words.listed(list(dict.fromkeys(paths)))}"
+
+
+def _path_with_values(difference: Difference, sides: Sequence[Side]) -> str:
+    """A setting such as `system.raft.pre_vote (false, true)`, with its values if they are short and not yet shown."""
+    values = difference.values.values()
+    texts = [words.value_text(difference.path, value) for value in values]
+    values_text = ", ".join(texts)
+    is_nested = any(isinstance(value, dict | list | tuple) for value in values)
+    is_in_titles = all(text in side.title for text, side in zip(texts, sides, strict=True))
+    if is_nested or is_in_titles or len(values_text) > LONGEST_VALUES:
+        return difference.path
+    return f"{difference.path} ({values_text})"
 
 
 def _edited_files(comparison: Comparison) -> list[str]:
@@ -63,10 +72,11 @@ def lines_of(section: Section) -> Iterator[Line]:
     yield Line(section.title)
     text = section.measure.text
     for row in section.rows:
-        cells = (
-            VariantCell(one.median_text(text), one.short_spread_text(text), change.mark if change else "")
-            if one
-            else VariantCell("-")
-            for one, change in zip(row.spreads, row.changes, strict=True)
-        )
+        cells = []
+        for spread, change in zip(row.spreads, row.changes, strict=True):
+            if spread:
+                mark = change.mark if change else ""
+                cells.append(VariantCell(spread.median_text(text), spread.short_spread_text(text), mark))
+            else:
+                cells.append(VariantCell("-"))
         yield Line(row.title, tuple(cells))

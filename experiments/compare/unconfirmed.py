@@ -9,7 +9,7 @@ EACH_FACTOR, MEAN_FACTOR = 2, 10
 EACH_SHARE, MEAN_SHARE = 0.1, 0.5  # the same as differences, since a share near 1 can't double
 
 
-def is_large(values: Values, found: Estimate, *, least: float, is_share: bool, is_controlled: bool) -> bool:
+def is_large(values: Values, estimated: Estimate, *, least: float, is_share: bool, is_controlled: bool) -> bool:
     """Whether every seed changed twofold and the mean tenfold.
 
     If equal sides would give equal values, one of the two is enough, and so is an interval wholly beyond `least`.
@@ -18,21 +18,24 @@ def is_large(values: Values, found: Estimate, *, least: float, is_share: bool, i
         least: the smallest change that matters, on the scale of the estimate.
         is_controlled: see `Matched.is_controlled`.
     """
-    if abs(found.change) <= least:
+    if abs(estimated.change) <= least:
         return False
-    lower, higher = (values.a, values.b) if found.change > 0 else (values.b, values.a)
+    lower, higher = (values.a, values.b) if estimated.change > 0 else (values.b, values.a)
     pairs: Iterable[tuple[float, float]] = zip(lower, higher, strict=True) if values.paired else product(lower, higher)
     # A rare event often happens in one seed and not in another, so a rise from 0 has to be seen more often.
-    from_zero = is_controlled or min(values.counts) >= FEWEST
+    counts_rise_from_zero = is_controlled or min(values.counts) >= FEWEST
 
     def rose(low: float, high: float, *, factor: float, share: float) -> bool:
         if is_share and high - low >= share:
             return True
-        return high >= factor * low > 0 or (from_zero and low == 0 < high)
+        if low == 0:
+            return counts_rise_from_zero and high > 0
+        return low > 0 and high >= factor * low
 
-    each = all(rose(low, high, factor=EACH_FACTOR, share=EACH_SHARE) for low, high in pairs)
-    low, high = sorted((found.a, found.b))
-    mean = rose(low, high, factor=MEAN_FACTOR, share=MEAN_SHARE)
-    if is_controlled:
-        return each or (mean and low > 0) or found.low > least or found.high < -least
-    return each and mean
+    every_seed_rose = all(rose(low, high, factor=EACH_FACTOR, share=EACH_SHARE) for low, high in pairs)
+    low_mean, high_mean = sorted((estimated.a, estimated.b))
+    mean_rose = rose(low_mean, high_mean, factor=MEAN_FACTOR, share=MEAN_SHARE)
+    if not is_controlled:
+        return every_seed_rose and mean_rose
+    is_interval_beyond_least = estimated.low > least or estimated.high < -least
+    return every_seed_rose or (mean_rose and low_mean > 0) or is_interval_beyond_least

@@ -7,7 +7,7 @@ one family with the metrics.
 Source: Fisher's exact test, and for pairs the sign test (McNemar, Psychometrika 12, 1947).
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import comb
 from statistics import fmean
 from typing import Literal
@@ -45,21 +45,35 @@ def judged_rows(a: Sequence[StoredRun], others: Mapping[str, Sequence[StoredRun]
 
 def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
     """The rows of one side, classified as if each test were significant; `_corrected` revises those that are not."""
-    for kind, judged in _KINDS.items():
-        sides = [[(run.plan.seed, judged(run)) for run in runs] for runs in (matched.a, matched.b)]
-        for name in dict.fromkeys(name for side in sides for _, verdicts in side for name in verdicts):
-            a, b = ([(seed, verdicts[name]) for seed, verdicts in side if name in verdicts] for side in sides)
-            counts_a, counts_b = (_counts(valid for _, valid in side) for side in (a, b))
-            word, p = _became(counts_a, counts_b), None
-            in_both = "false" in counts_a and "false" in counts_b
-            if in_both and (len(counts_a) > 1 or len(counts_b) > 1):
+    for kind, verdicts_of_run in _KINDS.items():
+        baseline = _verdicts_by_name(matched.a, verdicts_of_run)
+        side = _verdicts_by_name(matched.b, verdicts_of_run)
+        for name in baseline | side:
+            a, b = baseline.get(name, []), side.get(name, [])
+            counts_a, counts_b = _counts(a), _counts(b)
+            word = _change_ignoring_chance(counts_a, counts_b)
+            p = None
+            is_violated_on_both = "false" in counts_a and "false" in counts_b
+            varies_within_a_side = len(counts_a) > 1 or len(counts_b) > 1
+            if is_violated_on_both and varies_within_a_side:
                 word, p = _tested(a, b, paired=matched.paired)
             elif word in ("worse", "better") and not _is_counterexample(kind, matched):
-                p = _tested(a, b, paired=matched.paired)[1]
+                _, p = _tested(a, b, paired=matched.paired)
             yield JudgedRow(
                 name=name, kind=kind, of=letter, a=_together(counts_a), b=_together(counts_b), word=word,
                 counts_a=counts_a, counts_b=counts_b, p=p,
             )  # fmt: skip
+
+
+def _verdicts_by_name(
+    runs: Sequence[StoredRun], verdicts_of_run: Callable[[StoredRun], dict[str, Valid]]
+) -> dict[str, list[tuple[int, Valid]]]:
+    """For each checker or expectation, the seed and the verdict of each run that has it."""
+    verdicts: dict[str, list[tuple[int, Valid]]] = {}
+    for run in runs:
+        for name, valid in verdicts_of_run(run).items():
+            verdicts.setdefault(name, []).append((run.plan.seed, valid))
+    return verdicts
 
 
 def _is_counterexample(kind: str, matched: Matched) -> bool:
@@ -74,16 +88,18 @@ def _is_counterexample(kind: str, matched: Matched) -> bool:
 def _tested(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[JudgedWord, float]:
     """The direction in which violations changed, and the two-sided p-value of that over the seeds."""
     before, after = _violated(a), _violated(b)
+    # `ways[n]` counts the equally likely outcomes in which n seeds speak against side b; `observed` is the actual n.
     if paired:
-        changes = [after[seed] - share for seed, share in before.items() if after.get(seed, share) != share]
-        more = sum(change > 0 for change in changes)
+        changes = [after[seed] - share for seed, share in before.items() if seed in after and after[seed] != share]
+        observed = sum(change > 0 for change in changes)
         ways = [comb(len(changes), count) for count in range(len(changes) + 1)]
     else:
-        more = sum(share > 0 for share in after.values())
-        both = more + sum(share > 0 for share in before.values())
-        ways = [comb(len(after), count) * comb(len(before), both - count) for count in range(both + 1)]
-    at_least, at_most = sum(ways[more:]), sum(ways[: more + 1])
-    return "worse" if at_least < at_most else "better", min(1.0, 2 * min(at_least, at_most) / sum(ways))
+        observed = sum(share > 0 for share in after.values())
+        violations = observed + sum(share > 0 for share in before.values())
+        ways = [comb(len(after), count) * comb(len(before), violations - count) for count in range(violations + 1)]
+    at_least, at_most = sum(ways[observed:]), sum(ways[: observed + 1])
+    word: JudgedWord = "worse" if at_least < at_most else "better"
+    return word, min(1.0, 2 * min(at_least, at_most) / sum(ways))
 
 
 def _violated(verdicts: _Verdicts) -> dict[int, float]:
@@ -118,11 +134,12 @@ _KINDS: Mapping[Literal["check", "expect"], Callable[[StoredRun], dict[str, Vali
 }
 
 
-def _counts(values: Iterable[Valid]) -> dict[str, int]:
-    """The number of runs with each verdict; empty if no run has one."""
+def _counts(verdicts: _Verdicts) -> dict[str, int]:
+    """The number of runs with each verdict, by "true", "false" and "unknown"; empty if no run has one."""
     counts: dict[str, int] = {}
-    for value in values:
-        counts[str(value).lower()] = counts.get(str(value).lower(), 0) + 1
+    for _, valid in verdicts:
+        key = str(valid).lower()
+        counts[key] = counts.get(key, 0) + 1
     return counts
 
 
@@ -130,13 +147,18 @@ def _together(counts: Mapping[str, int]) -> Valid:
     """The verdict of a side: violated if any run violates it."""
     if not counts:
         return None
-    return False if "false" in counts else "unknown" if "unknown" in counts else True
+    if "false" in counts:
+        return False
+    return "unknown" if "unknown" in counts else True
 
 
-def _became(a: Mapping[str, int], b: Mapping[str, int]) -> JudgedWord:
-    """The change, ignoring chance: a new violation is worse, and two sides that both have one are the same."""
-    if not a or not b:
+def _change_ignoring_chance(counts_a: Mapping[str, int], counts_b: Mapping[str, int]) -> JudgedWord:
+    """A new violation is worse, and two sides that both have one are the same."""
+    before, after = _together(counts_a), _together(counts_b)
+    if before is None or after is None:
         return "not comparable"
-    if ("false" in a) != ("false" in b):
-        return "worse" if "false" in b else "unknown" if "unknown" in b else "better"
-    return "unknown" if ("unknown" in a or "unknown" in b) and "false" not in a else "same"
+    if after is False:
+        return "same" if before is False else "worse"
+    if "unknown" in (before, after):
+        return "unknown"
+    return "better" if before is False else "same"

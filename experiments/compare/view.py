@@ -53,11 +53,16 @@ def ending_lines(comparison: Comparison, width: int, gate: Gate | None = None) -
         lines = design_lines(design_table(comparison, gate), width)
     else:
         lines = list(_wrapped(verdict(comparison), width, "bold"))
-    return [*lines, *_wrapped([str(gate or "")], width, "bold")]
+    if gate:
+        lines = [*lines, *_wrapped([str(gate)], width, "bold")]
+    return lines
 
 
 def _with_short_names(comparison: Comparison, table: HarmTable) -> tuple[str, HarmTable]:
-    """Long titles of many sides become their values alone, below a line that names the settings."""
+    """Shorten the long titles of many sides to the values of their settings, such as `3/true`.
+
+    Returns: a line that names those settings (`by nodes/pre_vote:`), or "" if the titles stay; and the table.
+    """
     names = comparison.names
     if not names or any(names.labels) or names.usual or table.designs != names.titles:
         return "", table

@@ -6,7 +6,7 @@ from support.stores.made_up_users import Harm, compared, table
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME, SERVED
-from splitbrain.experiments.compare.outcome import SideVerdict
+from splitbrain.experiments.compare.outcome import OpenQuestion, SideVerdict
 from splitbrain.experiments.compare.sentences import sentence
 from splitbrain.experiments.compare.user_changes import Certainty
 
@@ -51,3 +51,9 @@ def test_equal_figures_are_not_quoted():
     findings = (downtime("worse", Certainty.SURE, shares=(0.9, 0.9)),)
     judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
     assert sentence(judged) == "new is worse than old: it is worse in share served, over the whole run."
+
+
+def test_the_json_calls_an_undecided_availability_answered_also_with_labels():
+    undecided = (OpenQuestion("availability, read", "availability[op=read]"), OpenQuestion("what users saw"))
+    judged = SideVerdict("b", "new", "old", (), (), undecided, (), seeds=3, is_identical=False)
+    assert judged.to_json()["undecided"] == ["answered, read", "what users saw"]
