@@ -4,7 +4,6 @@ All module names are relative to `splitbrain`.
 """
 
 MOVED = {
-    "actors.clocks": "actors.versions",
     "actors.context_client": "actors.protocols.dynamo.client",
     "actors.lives": "actors.incarnations",
     "actors.protocols.multi_raft.alarms": "actors.protocols.multi_raft.group_timers",
@@ -79,7 +78,6 @@ MOVED = {
     "cluster.trouble": "cluster.models.link_impairments",
     "cluster.turns": "cluster.engine.turns",
     "cluster.witness": "cluster.engine.message_recorder",
-    "experiments.anomalies": "experiments.reference.anomalies",
     "experiments.available_memory": "experiments.checkers.available_memory",
     "experiments.batch": "experiments.run.batch",
     "experiments.checkers.all_sessions": "experiments.checkers.history.all_sessions",
@@ -132,7 +130,6 @@ MOVED = {
     "experiments.checkers.unique_ids": "experiments.checkers.history.unique_ids",
     "experiments.checkers.versions": "experiments.checkers.history.versions",
     "experiments.checkers.written": "experiments.checkers.final_state.written",
-    "experiments.claims": "experiments.judge.claims",
     "experiments.compare.whole": "experiments.compare.builder",
     "experiments.counterexample.event_words": "compat.event_words",
     "experiments.counterexample.message_capture": "compat.message_capture",
@@ -222,7 +219,17 @@ MOVED = {
     "old_metrics": "compat.metrics",
     "old_tables": "compat.tables",
 }
-"""Modules and packages that have moved since they were released: old name -> current name."""
+"""Modules and packages that have moved since they were released: old name -> current name.
+
+The modules of a package move with it, unless they have a row of their own.
+"""
+
+REUSED = {
+    "actors.clocks": "actors.versions",
+    "experiments.anomalies": "experiments.reference.anomalies",
+    "experiments.claims": "experiments.judge.claims",
+}
+"""Names of release 0.1.0 that later releases gave to other modules. They apply only without the prefix `splitbrain`."""
 
 PARTED: dict[str, tuple[str, ...]] = {
     "actors.protocols.dynamo.membership_gossip": ("actors.events.members",),
