@@ -2,7 +2,7 @@
 
 schedule    the steps of a file's `chaos:`
 controller  executes the steps, and heals all faults at the end
-targets     the words that name nodes in a step
+targets     the words that name nodes in a step (target_resolver: the nodes that they select during a run)
 voters      the servers that count for the limit on servers that are down
 conditions  the conditions that a step can wait for
 effects     what a fault does, and where, for searches

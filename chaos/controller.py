@@ -42,7 +42,7 @@ from splitbrain.chaos.schedule import (
     occurrences,
     steps_in_turn,
 )
-from splitbrain.chaos.targets import TargetResolver
+from splitbrain.chaos.target_resolver import TargetResolver
 from splitbrain.cluster import drains
 from splitbrain.cluster.control import Control, DuringCall, Heal
 from splitbrain.cluster.director import Crashes, Director

@@ -6,7 +6,7 @@ from typing import ClassVar, Literal, TypeAlias
 
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
-from splitbrain.chaos.targets import resolve_apart
+from splitbrain.chaos.target_resolver import resolve_apart
 from splitbrain.cluster.control import Control, LinkRule
 
 Nodes: TypeAlias = tuple[int, ...]

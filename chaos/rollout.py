@@ -10,7 +10,7 @@ from splitbrain.actors.settings import SECOND, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.heals import Heals, restart_in_turn, until_may_go_down, until_up
 from splitbrain.chaos.planned_stop import drain, restart_draining, until_ready, why_no_drain
-from splitbrain.chaos.targets import resolve_apart
+from splitbrain.chaos.target_resolver import resolve_apart
 from splitbrain.cluster.control import Control, Heal
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 

@@ -242,6 +242,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "actors.services.transactions.transactions": ("actors.services.transactions.steps",),
     "actors.systems": ("compat.tables",),
     "chaos.controller": ("chaos.conditions",),
+    "chaos.targets": ("chaos.target_resolver",),
     "chaos.zoo.log": ("chaos.zoo.keeper", "chaos.zoo.queue", "chaos.zoo.worker"),
     "cluster.control": ("cluster.models.link_rule",),
     "cluster.engine.machine": ("cluster.models.capacity",),

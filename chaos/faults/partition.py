@@ -7,8 +7,9 @@ from typing import ClassVar, Literal
 from splitbrain.actors.settings import Halves, Target, TargetGroups
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
 from splitbrain.chaos.link_fault import Nodes
+from splitbrain.chaos.target_resolver import resolve_apart, split_halves
 from splitbrain.chaos.targets import DRAWN as DRAWN  # releases had it here
-from splitbrain.chaos.targets import REST, is_drawn, is_known, resolve_apart, split_halves
+from splitbrain.chaos.targets import REST, is_drawn, is_known
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.topology import Topology
 

@@ -4,7 +4,7 @@ from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.fault import NobodyToHit, Resolve
-from splitbrain.chaos.targets import resolve_apart
+from splitbrain.chaos.target_resolver import resolve_apart
 from splitbrain.cluster.control import Control
 
 

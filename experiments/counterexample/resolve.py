@@ -17,7 +17,8 @@ from splitbrain.chaos.controller import Controller, Draw
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.schedule import Step
-from splitbrain.chaos.targets import REST, resolve_apart
+from splitbrain.chaos.target_resolver import resolve_apart
+from splitbrain.chaos.targets import REST
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import place_of

@@ -15,11 +15,10 @@ from splitbrain.actors.real.events import (
 )
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.metrics import recoveries
+from splitbrain.experiments.metrics import Recovery, recoveries
 from splitbrain.experiments.metrics.downtime import table_of
 from splitbrain.experiments.metrics.phases import labelled_faults
 from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.overview import caveats
 from splitbrain.experiments.overview.formatting import seconds
 from splitbrain.experiments.overview.users import users_of
 from splitbrain.experiments.plan import Plan
@@ -47,7 +46,7 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
     whole, recording = recording, before_final_wait(recording)
     reasons = _reasons(recording)
     hit, recovered = list(hits(recording)), recoveries(recording, SharedCounts(recording))
-    patience = caveats.of_recoveries(workloads_of(plan), recovered, hit)
+    patience = _recovery_note(plan, recovered, hit)
     steps = _steps(plan, whole, hit)
     of_faults = (*filter(None, [patience]), *notes_on(steps)[:KEPT])
     of_faults += tuple(islice(drain_remarks(recording), KEPT))
@@ -87,6 +86,14 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
         recovery_note=patience,
         steps=steps,
     )
+
+
+def _recovery_note(plan: Plan, recovered: Sequence[Recovery], hits: Sequence[Hit]) -> str:
+    if not hits:
+        return ""
+    from splitbrain.experiments.overview.caveats import of_recoveries  # lazy: only for runs with faults
+
+    return of_recoveries(workloads_of(plan), recovered, hits)
 
 
 def _steps(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:

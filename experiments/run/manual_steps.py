@@ -12,7 +12,8 @@ from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import is_about_logs
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step, every_step, fault_of
-from splitbrain.chaos.targets import HOTTEST, TargetResolver, service_named
+from splitbrain.chaos.target_resolver import TargetResolver
+from splitbrain.chaos.targets import HOTTEST, service_named
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.bad_request import BadRequest

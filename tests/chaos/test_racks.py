@@ -13,7 +13,8 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.protocols.dynamo.ring import members_of
 from splitbrain.actors.state.ring import Layout, Ring
 from splitbrain.chaos.cluster_view import ClusterView
-from splitbrain.chaos.targets import TargetResolver, fixed_servers, how_many, is_known, may_select
+from splitbrain.chaos.target_resolver import TargetResolver
+from splitbrain.chaos.targets import fixed_servers, how_many, is_known, may_select
 from splitbrain.cluster.topology import Topology, with_racks
 from splitbrain.nodes import Dynamo
 

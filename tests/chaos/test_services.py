@@ -9,7 +9,8 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import parse
 from splitbrain.chaos.fault import TooManyDown
-from splitbrain.chaos.targets import TargetResolver, is_known, resolve
+from splitbrain.chaos.target_resolver import TargetResolver, resolve
+from splitbrain.chaos.targets import is_known
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 

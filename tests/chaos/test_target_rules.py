@@ -10,8 +10,8 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.fault import NobodyToHit, NotInjected
+from splitbrain.chaos.target_resolver import TargetResolver, split_halves
 from splitbrain.chaos.targets import (
-    TargetResolver,
     clients_named,
     fixed_servers,
     how_many,
@@ -19,7 +19,6 @@ from splitbrain.chaos.targets import (
     may_select,
     region_mates,
     service_named,
-    split_halves,
 )
 from splitbrain.cluster.journal import FaultSkipped
 from splitbrain.cluster.topology import Topology

@@ -12,7 +12,8 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.fault import NobodyToHit
-from splitbrain.chaos.targets import LEADER_WORDS, TARGET_WORDS, TargetResolver, is_known, resolve, split_halves
+from splitbrain.chaos.target_resolver import TargetResolver, resolve, split_halves
+from splitbrain.chaos.targets import LEADER_WORDS, TARGET_WORDS, is_known
 from splitbrain.cluster.topology import Topology
 
 FIVE = Topology(("us", "us", "eu", "eu", "asia", "us", "eu"), 5)  # and a client node each in us and eu
