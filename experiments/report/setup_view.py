@@ -22,7 +22,7 @@ from splitbrain.experiments.report.words import table
 from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.recorded import recording_of
-from splitbrain.experiments.store.summary import notes_on
+from splitbrain.experiments.store.summary import StepRecord, notes_on
 
 FAULTS_SHOWN = 200
 FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
@@ -34,7 +34,8 @@ def faults_section(
 ) -> Markup:
     """The section on faults: what each one did, which were not injected, and the schedule's limits.
 
-    Programs of the first releases pass `skipped`. The skips come from `recording`, by default the stored one.
+    Programs of the first releases pass `skipped`. `recording` is read only if the summary has no records of the steps;
+    by default it is the stored one.
     """
     parts: list[Child] = [h("h2", "Faults")]
     if not rows:
@@ -47,10 +48,18 @@ def faults_section(
             parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
-    notes = notes_on(step_records(stored.plan, recording or recording_of(stored), [row.hit for row in rows]))
+    notes = notes_on(_steps(stored, rows, recording))
     parts += [h("p", short_lists(note), cls="note") for note in notes[:FAULTS_SHOWN]]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
+
+
+def _steps(stored: StoredRun, rows: list[FaultImpact], recording: Recording | None) -> tuple[StepRecord, ...]:
+    """What became of each step. It is computed only for a run without a summary, or of a release that stored none."""
+    effects = stored.summary.effects if stored.summary else None
+    if effects and effects.steps is not None:
+        return effects.steps
+    return step_records(stored.plan, recording or recording_of(stored), [row.hit for row in rows])
 
 
 def _faults(rows: list[FaultImpact]) -> Markup:
