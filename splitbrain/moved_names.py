@@ -312,7 +312,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.metrics.staleness": ("compat.metrics",),
     "experiments.metrics.transactions": ("experiments.metrics.isolation",),
     "experiments.recording.long_history": ("experiments.recording.databases",),
-    "experiments.recording.recording": ("experiments.recording.recorder",),
+    "experiments.recording.recording": ("experiments.recording.recorder", "experiments.recording.many_events"),
     "experiments.reference.documents": (
         "experiments.reference.file_page",
         "experiments.reference.metric_page",

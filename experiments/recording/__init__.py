@@ -1,26 +1,28 @@
 """A `Recording` holds the data of a run that checkers and metrics read: operations, events and faults. Read
-`recording.py` first: it defines one. `recorder.py` builds one from the journal, `long_history.py` keeps large histories
-on disk, and `services.py` gives the view of one service.
+`recording.py` first: it defines one. `recorder.py` builds one from the journal, `long_history.py` and `many_events.py`
+keep large histories and frequent events on disk, and `services.py` gives the view of one service.
 """
 
+from splitbrain.experiments.recording.many_events import (
+    MANY,
+    MANY_OF_A_KIND,
+    Events,
+    FrequentEvents,
+    LazyEvents,
+    too_many,
+)
 from splitbrain.experiments.recording.recorder import HeldHistory, History, Recorder, record
 from splitbrain.experiments.recording.recording import (
     ELSEWHERE,
-    MANY,
-    MANY_OF_A_KIND,
     TRACED,
-    Events,
     FaultRecord,
-    FrequentEvents,
     HeldEvents,
-    LazyEvents,
     Observed,
     Recording,
     ServiceInfo,
     Unsent,
     derived_from,
     of_kinds,
-    too_many,
 )
 
 __all__ = [

@@ -8,7 +8,8 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import CallBegan, CallEnded
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.recording import LazyEvents, Recording, of_kinds
+from splitbrain.experiments.recording.many_events import LazyEvents
+from splitbrain.experiments.recording.recording import Recording, of_kinds
 
 WITHOUT_REPLY = ("timed-out", "no-answer", "caller-crashed")
 """The errors that a caller records without getting a reply."""

@@ -8,14 +8,8 @@ from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.recording.long_history import LongHistory, Placed
-from splitbrain.experiments.recording.recording import (
-    HeldEvents,
-    LazyEvents,
-    Observed,
-    Recording,
-    derived_from,
-    of_kinds,
-)
+from splitbrain.experiments.recording.many_events import LazyEvents
+from splitbrain.experiments.recording.recording import HeldEvents, Observed, Recording, derived_from, of_kinds
 
 
 def final_servers(run: Recording) -> dict[int, NodeId]:

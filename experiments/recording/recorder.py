@@ -23,13 +23,12 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.cluster.models.link_rule import LinkTrouble
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.recording.many_events import Events, FrequentEvents
 from splitbrain.experiments.recording.recording import (
     ELSEWHERE,
     TRACED,
-    Events,
     FaultRecord,
     FinalRecord,
-    FrequentEvents,
     Observed,
     Recording,
     Unsent,

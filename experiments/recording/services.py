@@ -14,8 +14,9 @@ from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import ALONE, Topology
 from splitbrain.experiments.recording.collected import OperationCollector
 from splitbrain.experiments.recording.long_history import LongHistory
+from splitbrain.experiments.recording.many_events import LazyEvents
 from splitbrain.experiments.recording.open_calls import OpenCalls
-from splitbrain.experiments.recording.recording import HeldEvents, LazyEvents, Observed, Recording, of_kinds
+from splitbrain.experiments.recording.recording import HeldEvents, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.service_counts import ServiceCounts
 
 MODEL = "kv"

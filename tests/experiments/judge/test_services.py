@@ -16,7 +16,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.expect import MalformedExpectation, parse
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import collected, long_history, record, recording
+from splitbrain.experiments.recording import collected, long_history, many_events, record
 from splitbrain.experiments.recording.recording import ServiceInfo
 from splitbrain.experiments.recording.services import by_service, calls
 
@@ -162,8 +162,8 @@ def test_a_record_that_is_too_long_to_hold_is_read_once_for_the_figures_of_all_s
         return measure(replace(run, known_of=known, system_events=Service.events))
 
     held = measured()
-    monkeypatch.setattr(recording, "MANY", 5)
-    monkeypatch.setattr(recording, "MANY_OF_A_KIND", 2)
+    monkeypatch.setattr(many_events, "MANY", 5)
+    monkeypatch.setattr(many_events, "MANY_OF_A_KIND", 2)
     assert (measured(), len(reads)) == (held, 1)
     assert (held["calls_made[service=web]"], held["retries[service=db]"]) == (100, 100)
 

@@ -15,7 +15,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.replicas import Trips
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import HeldEvents, LazyEvents, Observed, event_file, of_kinds, recording
+from splitbrain.experiments.recording import HeldEvents, LazyEvents, Observed, event_file, many_events, of_kinds
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.store import load_recording
@@ -108,8 +108,8 @@ EXPERIMENTS = {
 def test_a_long_run_is_judged_as_in_memory_from_one_pass_over_its_journal(name, tmp_path: Path, monkeypatch):
     (plan,) = plans_of_mapping({"name": name, "duration": "3s", "chaos": CRASH} | EXPERIMENTS[name], Changes()).plans
     held = execute(plan, tmp_path, group="held", watch=lambda _: None)
-    monkeypatch.setattr(recording, "MANY", 10)
-    monkeypatch.setattr(recording, "MANY_OF_A_KIND", 5)
+    monkeypatch.setattr(many_events, "MANY", 10)
+    monkeypatch.setattr(many_events, "MANY_OF_A_KIND", 5)
     with patch.object(Entries, "__call__", autospec=True, side_effect=Entries.__call__) as passes:
         long = execute(plan, tmp_path, group="long", watch=lambda _: None)
         assert passes.call_count == 1

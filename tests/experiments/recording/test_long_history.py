@@ -14,7 +14,7 @@ from splitbrain.actors.history import Invoke, Return, operations
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.cli.export import WRITERS
-from splitbrain.experiments.recording import LazyEvents, databases, long_history, of_kinds, record, recording
+from splitbrain.experiments.recording import LazyEvents, databases, long_history, many_events, of_kinds, record
 from splitbrain.experiments.recording.long_history import LongHistory, by_key
 from splitbrain.experiments.store import tables
 
@@ -29,8 +29,8 @@ def little_is_held(monkeypatch):
     monkeypatch.setattr(tables, "PART", 3)
     monkeypatch.setattr(tables, "WAITING", 2)
     monkeypatch.setattr(tables, "SLICE_S", 1)
-    monkeypatch.setattr(recording, "MANY", 5)
-    monkeypatch.setattr(recording, "MANY_OF_A_KIND", 2)
+    monkeypatch.setattr(many_events, "MANY", 5)
+    monkeypatch.setattr(many_events, "MANY_OF_A_KIND", 2)
 
 
 @st.composite

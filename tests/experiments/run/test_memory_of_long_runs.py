@@ -14,7 +14,7 @@ MOST_GROWTH_MB = 12.0
 RUN = r"""
 import re, sys
 from pathlib import Path
-from splitbrain.experiments.recording import recording
+from splitbrain.experiments.recording import many_events
 from splitbrain.experiments.recording import long_history
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.checkers.linearizable import long, windows
@@ -24,7 +24,7 @@ from splitbrain.experiments.store import tables
 seconds, many, store = int(sys.argv[1]), int(sys.argv[2]), Path(sys.argv[3])
 for module in (long_history, long, tables):
     module.HELD = many
-recording.MANY, recording.MANY_OF_A_KIND, tables.PART, windows.WINDOW = many, many // 2, min(many, 2_048), 1_000
+many_events.MANY, many_events.MANY_OF_A_KIND, tables.PART, windows.WINDOW = many, many // 2, min(many, 2_048), 1_000
 plan = plans_of_mapping({
     "name": "memory", "description": "A test's.", "seed": 1, "duration": f"{seconds}s",
     "cluster": {"regions": {"us-east-1": 3}, "latency": "aws-2025"},

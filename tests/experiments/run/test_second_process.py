@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from splitbrain.actors.protocols.raft.elections import Elections
-from splitbrain.experiments.recording import recording
+from splitbrain.experiments.recording import many_events
 from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.trial import plan_of
@@ -60,7 +60,7 @@ def test_it_finds_the_same_of_a_run_that_it_expects_to_be_long(tmp_path, monkeyp
         monkeypatch.setattr(recorded, name, value)
     for name, value in {"HELD": held, "PART": 50}.items():
         monkeypatch.setattr(tables, name, value)
-    monkeypatch.setattr(recording, "MANY_OF_A_KIND", 50)
+    monkeypatch.setattr(many_events, "MANY_OF_A_KIND", 50)
     alone = execute(plan_of(document, 1), tmp_path / "alone", group="g", watch=lambda _: None)
     assert 100 < len(alone.recording.history) < 400
     summary = msgspec.structs.replace(alone.summary, run="", dir="", wall_s=0)

@@ -221,7 +221,7 @@ def test_a_run_that_ends_while_it_is_verified_is_whole(last: Path, monkeypatch: 
 
 
 def test_journals_that_are_left_beside_the_tables_are_not_read(last: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("splitbrain.experiments.recording.recording.MANY", 1)  # so that events are read at each use
+    monkeypatch.setattr("splitbrain.experiments.recording.many_events.MANY", 1)  # so that events are read at each use
     whole = list(load_recording(last).events)
     (last / folder.JOURNALS).mkdir()
     (last / folder.JOURNALS / "sim.msgpack").touch()

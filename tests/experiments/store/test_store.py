@@ -17,7 +17,7 @@ from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import Journal
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
-from splitbrain.experiments.recording import recording
+from splitbrain.experiments.recording import many_events, recording
 from splitbrain.experiments.run.runner import run_plan
 from splitbrain.experiments.store import (
     OpenRun,
@@ -242,14 +242,14 @@ def test_tables_that_are_no_parquet_are_an_error_that_names_the_folder(tmp_path)
 
 
 def test_a_run_with_more_events_than_are_held_is_opened_as_it_was_sealed(tmp_path, monkeypatch):
-    monkeypatch.setattr(recording, "MANY", 300)
-    monkeypatch.setattr(recording, "MANY_OF_A_KIND", 100)
+    monkeypatch.setattr(many_events, "MANY", 300)
+    monkeypatch.setattr(many_events, "MANY_OF_A_KIND", 100)
     with create(tmp_path, PLAN, group="g1") as run:
         run_plan(PLAN, run.path, watch=lambda _: None)
         sealed = finalise(run.path, PLAN)
         drop_journals(run.path)
         opened = load_recording(run.path)
-    assert isinstance(opened.events, recording.LazyEvents)
+    assert isinstance(opened.events, many_events.LazyEvents)
     assert len(opened.events) == len(sealed.events) > 300
     assert list(opened.events) == list(sealed.events)
     kinds = {type(one.event) for one in sealed.events}
@@ -267,6 +267,6 @@ def test_a_large_journal_with_few_events_is_held_all_the_same(tmp_path, monkeypa
         shutil.copytree(run.path / "journal", tmp_path / "again" / "journal")
         held = finalise(run.path, PLAN)
         monkeypatch.setattr(recorded, "MANY_BYTES", 0)
-        monkeypatch.setattr(recording, "MANY_OF_A_KIND", of_a_kind)
+        monkeypatch.setattr(many_events, "MANY_OF_A_KIND", of_a_kind)
         assert finalise(tmp_path / "again", PLAN) == held
     assert isinstance(held.events, recording.HeldEvents)
