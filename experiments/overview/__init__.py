@@ -1,19 +1,21 @@
 """The results with which the terminal, the pages and the dashboard begin, as data. Start with results.py.
 
-cell.py           the cell and the row of all views
+A group is the runs of one command. A variant, or design, is a column: the runs that differ only in their seed.
+
 results.py        the overview of a run or a group
-grid.py           its metrics as a table in the terminal
-metric_lines.py   those of them that `run` shows
-heads.py          a design's name with its first leaders
+cell.py           the cell and the row of all views
+readings.py       a metric over the seeds
+user_rows.py      the overview's rows on answers, latencies and errors
+metric_lines.py   the rows that `run` shows
+grid.py           rows as a table in the terminal
 fitting.py        the size of a screen
-user_rows.py      its rows on answers, latencies and errors
+heads.py          a design's name with the regions of its first leaders
 margins.py        the margin that stands beside a downtime
-expectations.py   an expectation in words
-users.py          what a summary keeps of the table of users
-stored.py         the same for the runs of earlier releases
 check_results.py  a check's result, together with what the file expects of it
 broken.py         the checks and expectations that did not pass
+expectations.py   an expectation in words (measured.py: what it measured; claim_words.py: the same for a claim)
+caveats.py        notes on what a metric leaves out
 formatting.py     durations, sizes and the values of metrics as text
-readings.py       a metric over the seeds
-strips.py         the faults, the users and the leader over time
+strips.py         the faults, the users and the leader over time (user_strips.py: the lines of the users)
+users.py          what a summary keeps of the table of users (stored.py: adds it to the runs of earlier releases)
 """

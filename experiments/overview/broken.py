@@ -16,13 +16,13 @@ from splitbrain.experiments.overview.check_results import (
     other_expectations,
     result_word,
 )
-from splitbrain.experiments.overview.measured import (
-    judged_by,
-)
+from splitbrain.experiments.overview.measured import judged_by
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.plan.short_names import short_names
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import Summary
+
+MOST_UNTESTED = 3  # clauses in a group's line, and variants after a clause
 
 
 class Broken(NamedTuple):
@@ -34,8 +34,8 @@ class Broken(NamedTuple):
 
     @property
     def headline(self) -> str:
-        """The name and the outcome: "linearizable failed"."""
-        return f"{self.name} {'is ' if self.outcome == UNKNOWN else ''}{self.outcome}"
+        """The name and the outcome: "linearizable failed", "linearizable is unknown"."""
+        return f"{self.name} is {UNKNOWN}" if self.outcome == UNKNOWN else f"{self.name} {self.outcome}"
 
     @property
     def text(self) -> str:
@@ -44,22 +44,26 @@ class Broken(NamedTuple):
 
 
 def all_broken(judged: Summary | Judged) -> list[Broken]:
-    """The checks and expectations that did not pass. Unknown checks count only if they explain a run that is not ok."""
-    results = check_results(judged.verdicts, judged.expect, ok=judged.ok)
-    named = {checker_of(line.text) for line in judged.expect}
-    failed: list[Broken] = []
-    unknown: list[Broken] = []
-    for name, result, details in results:
-        if result != PASSED:
-            may_be_unknown = name not in named and not is_error(judged.verdicts[name])
-            (unknown if result == UNKNOWN and may_be_unknown else failed).append(Broken(name, result, details))
+    """The checks and expectations that did not pass.
+
+    A check may be unknown if no expectation names it and it raised no error. Such checks are listed only if nothing
+    else explains why the run is not ok.
+    """
+    expected_checks = {checker_of(line.text) for line in judged.expect}
+    failures: list[Broken] = []
+    tolerated_unknowns: list[Broken] = []
+    for name, result, details in check_results(judged.verdicts, judged.expect, ok=judged.ok):
+        if result == UNKNOWN and name not in expected_checks and not is_error(judged.verdicts[name]):
+            tolerated_unknowns.append(Broken(name, result, details))
+        elif result != PASSED:
+            failures.append(Broken(name, result, details))
     for line in other_expectations(judged.verdicts, judged.expect):
         if line.holds is not True:
-            failed.append(Broken(line.text, result_word(line.holds), judged_by(line, judged.metrics)))
-    errors = metric_errors(judged.no_value)
-    failed += [Broken(name, UNKNOWN, reason) for name, reason in errors.items()]
-    is_explained = judged.ok or any(broken.outcome != EXPECTED_FAILURE for broken in failed)
-    return failed if is_explained else [*failed, *unknown]
+            failures.append(Broken(line.text, result_word(line.holds), judged_by(line, judged.metrics)))
+    for name, reason in metric_errors(judged.no_value).items():
+        failures.append(Broken(name, UNKNOWN, reason))
+    is_explained = judged.ok or any(failure.outcome != EXPECTED_FAILURE for failure in failures)
+    return failures if is_explained else [*failures, *tolerated_unknowns]
 
 
 def what_broke(judged: Summary | Judged) -> str:
@@ -78,13 +82,17 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
             by_outcome.setdefault((broken.name, broken.outcome), []).append((summary, broken))
     lines = []
     for (name, _), failures in by_outcome.items():
-        first, broken = failures[0]
-        because = "; ".join((broken.because, *(() if name in first.verdicts else caveats(name, first.metrics))))
-        count = f"{broken.headline} in {counted(len(failures), 'run')}"
+        first_run, broken = failures[0]
+        reasons = [broken.because]
+        if name not in first_run.verdicts:  # it is an expectation, whose metrics may leave something out
+            reasons += caveats(name, first_run.metrics)
         if broken.outcome == EXPECTED_FAILURE:
-            count = f"{name} failed in {len(failures)} of {counted(len(summaries), 'run')}, as expected"
-        lines.append(f"{count} (run {first.run}: {because})")
-    return [*lines, *_notes([summary for summary in summaries if all_broken(summary)])]
+            headline = f"{name} failed in {len(failures)} of {counted(len(summaries), 'run')}, as expected"
+        else:
+            headline = f"{broken.headline} in {counted(len(failures), 'run')}"
+        lines.append(f"{headline} (run {first_run.run}: {'; '.join(reasons)})")
+    failed_runs = [summary for summary in summaries if all_broken(summary)]
+    return [*lines, *_notes(failed_runs)]
 
 
 def _notes(summaries: Sequence[Summary]) -> list[str]:
@@ -96,32 +104,35 @@ def _notes(summaries: Sequence[Summary]) -> list[str]:
     return []
 
 
-MOST_UNTESTED = 3  # clauses in a group's line, and variants after a clause
-
-
 def untested_in(runs: Iterable[tuple[Plan, Summary | None]]) -> list[str]:
     """What the variants of a group left untested in all their runs. A clause names its variants, unless all have it."""
-    by_point: dict[str, list[Summary]] = {}
     runs = list(runs)
-    short = short_names(plan for plan, _ in runs)
+    short_name_of = short_names(plan for plan, _ in runs)
+    by_variant: dict[str, list[Summary]] = {}
     for plan, summary in runs:
         if summary is not None:
-            by_point.setdefault(short[point_name(plan)], []).append(summary)
-    points: dict[str, list[str]] = {}
-    for point, summaries in by_point.items():
-        first = summaries[0]
-        common = [clause for clause in first.untested if all(clause in other.untested for other in summaries)]
-        if not common and all(summary.untested for summary in summaries):
-            common = [f"something in every run, as with seed {first.seed}: {first.untested[0]}"]
-        for clause in common:
-            points.setdefault(clause, []).append(point)
-    clauses = [
-        clause if len(names) == len(by_point) else f"{clause} ({', '.join(_first_few(names))})"
-        for clause, names in points.items()
-    ]
-    return clauses if len(by_point) == 1 else _first_few(clauses)
+            by_variant.setdefault(short_name_of[point_name(plan)], []).append(summary)
+    variants_by_clause: dict[str, list[str]] = {}
+    for variant, summaries in by_variant.items():
+        for clause in _untested_in_every_run(summaries):
+            variants_by_clause.setdefault(clause, []).append(variant)
+    clauses = []
+    for clause, variants in variants_by_clause.items():
+        is_of_all = len(variants) == len(by_variant)
+        clauses.append(clause if is_of_all else f"{clause} ({', '.join(_first_few(variants))})")
+    return clauses if len(by_variant) == 1 else _first_few(clauses)
+
+
+def _untested_in_every_run(summaries: Sequence[Summary]) -> list[str]:
+    """The clauses that all these runs have. If each run left something else untested, one example."""
+    first = summaries[0]
+    common = [clause for clause in first.untested if all(clause in other.untested for other in summaries)]
+    if not common and all(summary.untested for summary in summaries):
+        return [f"something in every run, as with seed {first.seed}: {first.untested[0]}"]
+    return common
 
 
 def _first_few(texts: list[str]) -> list[str]:
+    """The first texts, and "and 4 more". A single further text is kept, since "and 1 more" would save nothing."""
     more = len(texts) - MOST_UNTESTED
     return [*texts[:MOST_UNTESTED], f"and {more} more"] if more > 1 else texts

@@ -47,23 +47,27 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:
     """A note on the operations that the latencies of a run leave out; empty if there are none."""
-    unsent = metrics.get("unsent") or 0
-    unanswered, total = metrics.get("unanswered"), (metrics.get("operations") or 0) + unsent
+    unanswered = metrics.get("unanswered")
     if not unanswered:
         return ""
-    note, errors = (
-        f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations",
-        effects.errors if effects else None,
-    )
-    no_answer = "got no answer or an error" if errors is None else "got no answer"
+    unsent = metrics.get("unsent") or 0
+    total = (metrics.get("operations") or 0) + unsent
+    note = f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations"
+    if effects and effects.errors is not None:
+        errors = effects.errors
+        no_answer = "got no answer"
+    else:  # earlier releases stored no counts of errors
+        errors = {}
+        no_answer = "got no answer or an error"
     if not errors and not unsent:
         return f"{note}, which {no_answer}"
-    parts = [f"{count:,} ended with {_error_words(error)}" for error, count in (errors or {}).items()]
-    if (silent := unanswered - unsent - sum((errors or {}).values())) > 0:
-        parts.append(f"{silent:,.0f} {no_answer}")
+    clauses = [f"{count:,} ended with {_error_words(error)}" for error, count in errors.items()]
+    without_reply = unanswered - unsent - sum(errors.values())
+    if without_reply > 0:
+        clauses.append(f"{without_reply:,.0f} {no_answer}")
     if unsent:
-        parts.append(f"{unsent:,.0f} found no free client")
-    return f"{note}: {', '.join(parts)}"
+        clauses.append(f"{unsent:,.0f} found no free client")
+    return f"{note}: {', '.join(clauses)}"
 
 
 def _error_words(error: str) -> str:
@@ -89,11 +93,11 @@ def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) ->
 
 
 def _first_of(names: Sequence[str]) -> str:
-    return (
-        ", ".join(names)
-        if len(names) <= NAMED
-        else f"{', '.join(names[: NAMED - 1])} and {len(names) - NAMED + 1} more"
-    )
+    """A few names in full, or else the first ones and a count: `a, b, c and 2 more`."""
+    if len(names) <= NAMED:
+        return ", ".join(names)
+    shown = names[: NAMED - 1]
+    return f"{', '.join(shown)} and {len(names) - len(shown)} more"
 
 
 def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery], hits: Sequence[Hit]) -> str:
@@ -101,7 +105,7 @@ def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery],
     timeout_ns = min((_server_timeout_ns(workload) for workload in workloads), default=0)
     pairs = zip(recoveries, hits, strict=True)
     threshold_ns = timeout_ns * 0.9  # the wait began with the request, which may have been sent before the fault
-    if not any(row.recovery_ns >= threshold_ns and hit.nodes and not row.open for row, hit in pairs):
+    if not any(recovery.recovery_ns >= threshold_ns and hit.nodes and not recovery.open for recovery, hit in pairs):
         return ""
     return f"{RECOVERY_NOTE}, which clients leave after {duration(timeout_ns)} (`timeout` and `retry` of the workload)"
 

@@ -21,7 +21,8 @@ class VariantCell(NamedTuple):
     @property
     def parts(self) -> list[str]:
         """The texts, between which a line may break."""
-        return [part for part in (self.value, self.range and f"({self.range})", self.note) if part]
+        range_text = f"({self.range})" if self.range else ""
+        return [text for text in (self.value, range_text, self.note) if text]
 
     @property
     def text(self) -> str:

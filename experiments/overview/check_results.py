@@ -24,13 +24,17 @@ class CheckResult(NamedTuple):
 
 def result_word(value: bool | Literal["unknown"] | str | None) -> str:
     """The word for a verdict's `valid` or an expectation's `holds`."""
-    return PASSED if value is True else FAILED if value is False else UNKNOWN
+    if value is True:
+        return PASSED
+    return FAILED if value is False else UNKNOWN
 
 
 def checked_text(name: str, verdict: Verdict) -> str:
     """How much a check covered. `invariants` counts servers, and a bare 3 would read as three invariants."""
-    is_servers = name.partition(" of ")[0] == "invariants"
-    return f"{counted(verdict.checked, 'server') if is_servers else f'{verdict.checked:,}'} checked"
+    checker, _, _ = name.partition(" of ")
+    if checker == "invariants":
+        return f"{counted(verdict.checked, 'server')} checked"
+    return f"{verdict.checked:,} checked"
 
 
 def checker_of(text: str) -> str | None:
@@ -50,11 +54,15 @@ def check_results(verdicts: Mapping[str, Verdict], expected: Sequence[Expected],
     results = []
     for name, verdict in verdicts.items():
         outcomes = [line.holds for line in expected if checker_of(line.text) == name]
-        result, details = result_word(verdict.valid), verdict.reason or checked_text(name, verdict)
-        if verdict.valid is False and (ok or (outcomes and False not in outcomes)):
+        is_against_expectation = False in outcomes
+        is_as_expected = bool(outcomes) and not is_against_expectation
+        result = result_word(verdict.valid)
+        details = verdict.reason or checked_text(name, verdict)
+        if verdict.valid is False and (ok or is_as_expected):
             result = EXPECTED_FAILURE
-        elif verdict.valid is True and False in outcomes:
-            result, details = UNEXPECTED_PASS, "the file expects this check to fail"
+        elif verdict.valid is True and is_against_expectation:
+            result = UNEXPECTED_PASS
+            details = "the file expects this check to fail"
         results.append(CheckResult(name, result, details))
     return results
 

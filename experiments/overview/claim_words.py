@@ -31,18 +31,23 @@ def measured_text(claim: JudgedClaim) -> str:
         return "no value"
     if claim.measured is not None and claim.low is not None and claim.high is not None:
         metric = expect.reference(claim.metric)
-        return values_text(claim) or with_range(
-            Measured(metric.name + metric.labels, claim.measured, claim.low, claim.high)
-        )
-    line = expect.parse(claim.shown_by).claim
-    if isinstance(line, VerdictIs):
-        return f"{line.checker} {result_word(line.valid == (claim.verdict == 'holds'))}"
+        measured = Measured(metric.name + metric.labels, claim.measured, claim.low, claim.high)
+        return values_text(claim) or with_range(measured)
+    expected = expect.parse(claim.shown_by).claim
+    if isinstance(expected, VerdictIs):
+        has_passed = expected.valid if claim.verdict == "holds" else not expected.valid
+        return f"{expected.checker} {result_word(has_passed)}"
     return values_text(claim) or claim.shown_by
 
 
 def values_text(claim: JudgedClaim) -> str:
     """The metrics of its expectation, as `18` or `9.1 ms (8 ms to 11 ms) against 7 ms`; empty if it names none."""
-    return (" against " if len(claim.values) == 2 else ", ").join(map(with_range, claim.values))
+    return _joined([with_range(measured) for measured in claim.values])
+
+
+def _joined(texts: list[str]) -> str:
+    """Two texts are the sides of a comparison: `a against b`. Any other number of them is a list."""
+    return " against ".join(texts) if len(texts) == 2 else ", ".join(texts)
 
 
 def with_range(one: Measured) -> str:
@@ -57,11 +62,11 @@ def subject_text(claim: JudgedClaim) -> str:
         return claim.measures
     line = expect.parse(claim.shown_by) if claim.shown_by else None
     references = dict.fromkeys(line.references) if line else (expect.reference(claim.metric),)
-    names = [
-        title_of(reference.name + reference.labels) + (f" of {reference.variant}" if reference.variant else "")
-        for reference in references
-    ]
-    subject = (" against " if len(names) == 2 else ", ").join(names) or "the history"
+    titles = []
+    for reference in references:
+        title = title_of(reference.name + reference.labels)
+        titles.append(f"{title} of {reference.variant}" if reference.variant else title)
+    subject = _joined(titles) or "the history"
     return f"{subject} of {', '.join(line.variants)}" if line and line.variants else subject
 
 
@@ -72,14 +77,21 @@ def condition_text(claim: JudgedClaim) -> str:
     """
     if claim.at_least and claim.at_most:
         return claim.at_least if claim.at_least == claim.at_most else f"{claim.at_least} to {claim.at_most}"
-    if claim.at_least or claim.at_most:
-        return "0" if claim.at_most == "0" else BOUNDS[">=" if claim.at_least else "<="].format(claim.figure)
+    if claim.at_least:
+        return BOUNDS[">="].format(claim.figure)
+    if claim.at_most:
+        return "0" if claim.at_most == "0" else BOUNDS["<="].format(claim.figure)
     if isinstance(claim, OwnStatement):
         return claim.figure
     if claim.figure:
         has_tolerance = claim.within and expect.quantity(claim.figure).value
         return f"within {claim.within * 100:.3g}% of {claim.figure}" if has_tolerance else claim.figure
-    line = expect.parse(claim.shown_by)
+    return _condition_in(claim.shown_by)
+
+
+def _condition_in(expectation: str) -> str:
+    """The condition of an expectation, whose metrics are called `first`, `second` and so on."""
+    line = expect.parse(expectation)
     if isinstance(line.claim, VerdictIs):
         return ""
     names = dict(zip(dict.fromkeys(line.references), ORDINALS, strict=False))
@@ -94,7 +106,8 @@ def condition_text(claim: JudgedClaim) -> str:
 def _written(expression: Expression, names: dict[Reference, str]) -> str:
     """Format an expression, with `names` substituted for its metrics."""
     if isinstance(expression, Number):
-        return f"{expression.value / UNITS[expression.unit][0]:.12g}{expression.unit}"
+        unit_size, _ = UNITS[expression.unit]
+        return f"{expression.value / unit_size:.12g}{expression.unit}"
     if isinstance(expression, Reference):
         return names.get(expression, expression.name)
     left, right = (
@@ -122,4 +135,5 @@ def verdict_text(claim: JudgedClaim) -> str:
 
 def statement_text(claim: JudgedClaim) -> str:
     """The statement with its kind, for lists that don't group by kind."""
-    return {"text": "", "beyond": "further check: ", "other-inputs": "other assumptions: "}[claim.kind] + claim.says
+    prefixes = {"text": "", "beyond": "further check: ", "other-inputs": "other assumptions: "}
+    return prefixes[claim.kind] + claim.says

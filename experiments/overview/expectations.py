@@ -27,14 +27,20 @@ def expectation_words(text: str) -> str:
 
 
 def _words(expression: Expression) -> str:
+    """One side of a comparison: `99%`, `150 ms`, `availability (write) of raft`, or arithmetic on such sides."""
     if isinstance(expression, Number):
-        unit = expression.unit
-        return f"{expression.value / UNITS[unit][0]:,.12g}{' ' * unit[:1].isalpha()}{unit}"
+        unit_size, _ = UNITS[expression.unit]
+        space = " " if expression.unit[:1].isalpha() else ""
+        return f"{expression.value / unit_size:,.12g}{space}{expression.unit}"
     if isinstance(expression, Reference):
-        labels = f" ({labels_text(expression.labels[1:-1])})" if expression.labels else ""
-        subject = _SUBJECTS.get(expression.name) or title_of(expression.name)
-        return subject + labels + (f" of {expression.variant}" if expression.variant else "")
-    sides = (expression.left, expression.right)
-    return f" {expression.operator} ".join(
-        f"({_words(one)})" if isinstance(one, Arithmetic) else _words(one) for one in sides
-    )
+        words = _SUBJECTS.get(expression.name) or title_of(expression.name)
+        if expression.labels:
+            words += f" ({labels_text(expression.labels[1:-1])})"
+        if expression.variant:
+            words += f" of {expression.variant}"
+        return words
+    return f"{_operand_words(expression.left)} {expression.operator} {_operand_words(expression.right)}"
+
+
+def _operand_words(operand: Expression) -> str:
+    return f"({_words(operand)})" if isinstance(operand, Arithmetic) else _words(operand)

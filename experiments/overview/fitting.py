@@ -15,6 +15,7 @@ Lines: TypeAlias = Iterable[Text | str]
 
 
 def print_lines(out: Console, lines: Lines) -> None:
+    """Print lines without wrapping them, in ASCII if the terminal can show nothing else."""
     for line in lines:
         text = Text(line) if isinstance(line, str) else line.copy()
         if out.options.ascii_only:
@@ -23,4 +24,5 @@ def print_lines(out: Console, lines: Lines) -> None:
 
 
 def height(lines: Lines, width: int) -> int:
+    """How many rows of a screen these lines take once they are folded to its width."""
     return sum(folded(str(line), width, hang=HANG).count("\n") + 1 for line in lines)

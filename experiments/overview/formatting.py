@@ -16,7 +16,8 @@ class FormattedValue(NamedTuple):
     unit: str
 
     def __str__(self) -> str:
-        return f"{self.number}{'' if self.unit in ('%', '') else ' '}{self.unit}"
+        space = "" if self.unit in ("%", "") else " "
+        return f"{self.number}{space}{self.unit}"
 
 
 def format_metric(metric: str, value: float | None) -> FormattedValue:
@@ -58,7 +59,9 @@ def seconds(time_ns: int) -> str:
 
 def recovery_text(row: Recovery | FaultEffect) -> str:
     """How long a recovery took. It is a lower bound if the next fault or the end of the run came first."""
-    return bounded(str(duration(row.recovery_ns)), is_bound=row.open or row.cut_short) if row.asked else "no requests"
+    if not row.asked:
+        return "no requests"
+    return bounded(str(duration(row.recovery_ns)), is_bound=row.open or row.cut_short)
 
 
 def size(value_bytes: float) -> FormattedValue:

@@ -9,8 +9,9 @@ from splitbrain.experiments.harms.words import some
 
 def first_leaders(runs: Sequence[Run]) -> str:
     """The regions of a design's first leaders: `eu or us`. Empty if its servers are in one region."""
-    regions = set(runs[0][0].cluster.regions)
-    places = sorted({short_region(run.first_leader, regions) for _, run in runs if run.first_leader})
+    plan, _ = runs[0]
+    regions = set(plan.cluster.regions)
+    places = sorted({short_region(summary.first_leader, regions) for _, summary in runs if summary.first_leader})
     return some(places, "or") if len(regions) > 1 else ""
 
 

@@ -1,4 +1,7 @@
-"""`downtime_ms` counts an answer as late only beyond a margin, so it may be far less than a time without answers."""
+"""Puts a workload's `late_margin` beside the title of a downtime.
+
+`downtime_ms` counts an answer as late only beyond that margin, so it may be far less than the time without answers.
+"""
 
 from collections.abc import Iterable
 

@@ -12,15 +12,8 @@ from splitbrain.experiments.metrics import METRICS, own_among
 from splitbrain.experiments.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.metrics.reading import is_lower_bound
 from splitbrain.experiments.over_seeds import bounded
-from splitbrain.experiments.overview.check_results import (
-    checker_of,
-    verdict_words,
-)
-from splitbrain.experiments.overview.formatting import (
-    duration,
-    format_metric,
-    plain,
-)
+from splitbrain.experiments.overview.check_results import checker_of, verdict_words
+from splitbrain.experiments.overview.formatting import duration, format_metric, plain
 from splitbrain.experiments.overview.readings import key_metrics, value_in
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import Expected
@@ -43,7 +36,8 @@ def value_words(line: Expected) -> str:
     if line.right is msgspec.UNSET:
         return left
     right = _side_words(line.right, partial(_amount_text, claim.right, claim.left))
-    return f"{left.partition(' in ')[0]} against {right}"  # the number of runs stands once
+    left_without_runs, _, _ = left.partition(" in ")  # both sides end in the number of runs, and once is enough
+    return f"{left_without_runs} against {right}"
 
 
 def _side_words(value: Any, number: Callable[[float], str]) -> str:
@@ -61,23 +55,27 @@ def _amount_text(side: Expression, other: Expression, amount: float) -> str:
 
 def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
     """Explain an expectation's outcome: the value that it was judged by, or why there is none."""
-    scenarios = line.scenarios if isinstance(line, GroupExpected) and line.holds is not True else ()
-    return _judged_by(line, metrics) + (f" under {', '.join(scenarios)}" if scenarios else "")
+    explanation = _judged_by(line, metrics)
+    if isinstance(line, GroupExpected) and line.holds is not True and line.scenarios:
+        explanation += f" under {', '.join(line.scenarios)}"
+    return explanation
 
 
 def _judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
     if isinstance(line.reason, str):
         return line.reason
-    value_text, metrics_named = value_words(line), references(line.text)
-    if line.value is None and len(metrics_named) == 1 and metrics_named[0].name in METRICS:
-        measured = metrics.get(metrics_named[0].name + metrics_named[0].labels)
-        small = "not checked: the machine was too small for this run"
-        return f"{value_text}: {METRICS[metrics_named[0].name].formula}" if measured is None else small
-    if line.value is not None and (checker := checker_of(line.text)):
-        return f"{checker} {value_text}"
+    value_text = value_words(line)
+    named = references(line.text)
+    only_metric = named[0] if len(named) == 1 else None
     if line.value is None:
-        return value_text
-    is_bound = len(metrics_named) == 1 and is_lower_bound(metrics_named[0].name + metrics_named[0].labels, metrics)
+        if only_metric is None or only_metric.name not in METRICS:
+            return value_text
+        if metrics.get(only_metric.name + only_metric.labels) is None:
+            return f"{value_text}: {METRICS[only_metric.name].formula}"
+        return "not checked: the machine was too small for this run"  # the run has a value, which is not trusted
+    if checker := checker_of(line.text):
+        return f"{checker} {value_text}"
+    is_bound = only_metric is not None and is_lower_bound(only_metric.name + only_metric.labels, metrics)
     return f"measured {bounded(value_text, is_bound=is_bound)}"
 
 
@@ -95,6 +93,6 @@ def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]
     lines = dict.fromkeys(text for plan, _ in all_runs for text in (*plan.expect, *plan.group_expect))
     referenced = [reference.name + reference.labels for text in lines for reference in references(text)]
     measured = [metrics for _, metrics in all_runs]
-    own = own_among(name for metrics in measured for name in metrics)
-    names = dict.fromkeys((*referenced, *own, *key_metrics(measured), *shortage_metrics(measured)))
+    user_defined = own_among(name for metrics in measured for name in metrics)
+    names = dict.fromkeys((*referenced, *user_defined, *key_metrics(measured), *shortage_metrics(measured)))
     return [name for name in names if any(value_in(name, metrics) is not None for metrics in measured)]

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.overview.cell import Row
 from splitbrain.experiments.overview.readings import ANSWERED, ELECTIONS, LOST, P50, STALE, USUAL
-from splitbrain.experiments.overview.results import TWO_LEADERS, Overview, Run
+from splitbrain.experiments.overview.results import TWO_LEADERS, Overview, Run, columns_of
 from splitbrain.experiments.overview.user_rows import metric_row
 
 MOST_ROWS = 6  # of a brief table
@@ -13,15 +13,17 @@ IN_HARMS = (ANSWERED, P50, STALE, LOST)  # the table of harms tells what these m
 
 
 def metric_rows(results: Overview, *, is_brief: bool = False) -> list[Row]:
-    """The rows of these metrics.
+    """The rows of the time with two leaders, and of the metrics that the file names.
 
     Args:
         is_brief: only a few of the file's, and none that repeats the table of harms.
     """
     by_name = {row.name: row for row in results.metrics}
-    names = dict.fromkeys((*[TWO_LEADERS] * (not is_brief), *results.named))
-    rows = [by_name[name] for name in names if name in by_name]
-    return [row for row in rows if not _is_in_harms(row)][:MOST_ROWS] if is_brief else rows
+    names = results.named if is_brief else [TWO_LEADERS, *results.named]
+    rows = [by_name[name] for name in dict.fromkeys(names) if name in by_name]
+    if is_brief:
+        return [row for row in rows if not _is_in_harms(row)][:MOST_ROWS]
+    return rows
 
 
 def _is_in_harms(row: Row) -> bool:
@@ -31,7 +33,7 @@ def _is_in_harms(row: Row) -> bool:
 
 def usual_rows(variants: Mapping[str, Sequence[Run]]) -> list[Row]:
     """The rows of the usual numbers, as far as the runs have them. A system without leaders has no elections."""
-    columns = [[summary for _, summary in runs] for runs in variants.values()]
+    columns = columns_of(variants)
     has_leaders = any(run.metrics.get(ELECTIONS) for runs in columns for run in runs)
     rows = (metric_row(name, columns) for name in USUAL if has_leaders or name != ELECTIONS)
     return [row for row in rows if any(cell.value for cell in row.cells)]

@@ -23,7 +23,7 @@ USUAL = (ANSWERED, THROUGHPUT, P50, P99, ELECTIONS)  # the numbers below the cel
 
 
 def key_metrics(runs: Iterable[Metrics]) -> list[str]:
-    """KEY_METRICS, without those on outages: a screen has one figure for these, the length that its cells state.
+    """The KEY_METRICS to show of these runs. Those on outages are left out: the table of harms states their length.
 
     If a run has lost writes that it can't count in full, as with registers, their lower bound is added. A bound of
     0 is left out, since it would read as proof that nothing was lost.
@@ -42,7 +42,10 @@ def value_in(name: str, metrics: Metrics) -> float | None:
     if name != WORST_OUTAGE:
         return metrics.get(name)
     worst = worst_outage(metrics)
-    return None if worst is None else worst[1]
+    if worst is None:
+        return None
+    _, outage_ms = worst
+    return outage_ms
 
 
 def over_runs(name: str, runs: Sequence[Metrics]) -> OverSeeds | None:
@@ -72,4 +75,8 @@ def regions_text(outages: Iterable[tuple[str | None, float] | None]) -> str:
 
 
 def _regions_of(outages: Iterable[tuple[str | None, float] | None]) -> Iterator[str]:
-    return (region for region, outage_ms in filter(None, outages) if region and outage_ms)
+    for outage in outages:
+        if outage is not None:
+            region, outage_ms = outage
+            if region and outage_ms:
+                yield region

@@ -31,5 +31,5 @@ def by_service(
         names = [name for name in names if name in called]
         columns = {head: metric for head, metric in columns.items() if metric != "calls_made"}
     labels = {name: f"[service={name}]" for name in names}
-    queues = any(f"{QUEUE}{label}" in metrics for label in labels.values())
-    return labels, {head: metric for head, metric in columns.items() if metric != QUEUE or queues}
+    has_queues = any(f"{QUEUE}{label}" in metrics for label in labels.values())
+    return labels, {head: metric for head, metric in columns.items() if metric != QUEUE or has_queues}

@@ -1,6 +1,7 @@
-"""Gives the summary of an earlier release's run what users saw, from its history."""
+"""Completes the summary of a run that an earlier release stored, by reading its history and its events."""
 
-from itertools import product
+from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -10,6 +11,9 @@ from splitbrain.experiments.overview.readings import DOWNTIME
 from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.summary import Effects
 
+if TYPE_CHECKING:  # it imports numpy
+    from splitbrain.experiments.users.table import Table
+
 
 def with_users(run: StoredRun) -> StoredRun:
     """The run with `users`, downtime, steps and harms in its summary; unchanged if it has them, or can't be read."""
@@ -17,10 +21,12 @@ def with_users(run: StoredRun) -> StoredRun:
 
 
 def _with_steps(run: StoredRun) -> StoredRun:
-    """Add the skipped steps. Each left a remark, so most runs need not be read."""
+    """The run with a record of each step that was skipped."""
     summary = run.summary
-    if summary is None or (effects := summary.effects) is None or effects.steps is not None:
+    if summary is None or summary.effects is None or summary.effects.steps is not None:
         return run
+    effects = summary.effects
+    # Each skipped step left a remark, so most runs need not be read.
     if not run.plan.chaos or (effects.injected and not effects.remarks):
         return run
     from splitbrain.experiments.judge.step_records import released_records  # lazy: only old runs need them
@@ -34,9 +40,11 @@ def _with_steps(run: StoredRun) -> StoredRun:
 
 
 def _with_table(run: StoredRun) -> StoredRun:
+    """The run with `users` in its effects, and with the downtimes among its metrics."""
     summary = run.summary
-    users = summary.users if summary else None
-    if summary is None or (users and (not users.pools or DOWNTIME in summary.metrics)):
+    if summary is None:
+        return run
+    if summary.users and (DOWNTIME in summary.metrics or not summary.users.pools):
         return run
     from splitbrain.experiments.overview.users import users_of  # lazy: only old runs need them
     from splitbrain.experiments.store.users import load_table
@@ -45,17 +53,29 @@ def _with_table(run: StoredRun) -> StoredRun:
         table = load_table(run)
     except StoreError:
         return run
-    groups = table.groups()
-    is_apart = len({group.workload for group in groups}) > 1
-    places = {
-        place for one in groups for place in product((None, one.region), (None, one.workload if is_apart else None))
-    }
-    metrics = dict(summary.metrics)
-    for region, workload in sorted(places, key=str):
-        name, own = MetricName(DOWNTIME).with_labels(region=region, workload=workload), table.groups(region, workload)
-        if str(name) not in metrics and (time_ms := table.downtime_ms(own)) is not None:
-            metrics[str(name)] = time_ms
-            if table.is_lower_bound(own):
-                metrics[str(name._replace(metric="downtime_is_bound"))] = 1
+    metrics = _with_downtimes(summary.metrics, table)
     effects = replace(summary.effects or Effects(), users=users_of(table))
     return replace(run, summary=replace(summary, effects=effects, metrics=metrics))
+
+
+def _with_downtimes(stored_metrics: Mapping[str, float], table: "Table") -> dict[str, float]:
+    """The metrics with the downtimes that they lack: of all users, by region, and by workload if there are several."""
+    groups = table.groups()
+    has_several_workloads = len({group.workload for group in groups}) > 1
+    selections: set[tuple[str | None, str | None]] = set()  # a region and a workload; None selects all
+    for group in groups:
+        selections |= {(None, None), (group.region, None)}
+        if has_several_workloads:
+            selections |= {(None, group.workload), (group.region, group.workload)}
+    metrics = dict(stored_metrics)
+    for region, workload in sorted(selections, key=str):
+        name = MetricName(DOWNTIME).with_labels(region=region, workload=workload)
+        if str(name) in metrics:
+            continue
+        selected = table.groups(region, workload)
+        downtime_ms = table.downtime_ms(selected)
+        if downtime_ms is not None:
+            metrics[str(name)] = downtime_ms
+            if table.is_lower_bound(selected):
+                metrics[str(name._replace(metric="downtime_is_bound"))] = 1
+    return metrics

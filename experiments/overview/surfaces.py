@@ -15,6 +15,8 @@ from splitbrain.experiments.store import Summary
 AxisValues: TypeAlias = tuple[str, str]
 """A value of the first setting, and one of the second."""
 
+_RunsByCell: TypeAlias = dict[AxisValues, list[Metrics]]
+
 
 class Surface(NamedTuple):
     """One metric of one variant."""
@@ -29,7 +31,7 @@ class Surface(NamedTuple):
     @property
     def title(self) -> str:
         """The variant and the metric."""
-        return f"{self.variant + ': ' if self.variant else ''}{self.metric}"
+        return f"{self.variant}: {self.metric}" if self.variant else self.metric
 
     def values(self, axis: int) -> list[str]:
         """The values of a setting, in the order of the file."""
@@ -47,37 +49,62 @@ class Surface(NamedTuple):
 
 
 def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
-    """A surface for each variant and each metric that the file uses; none unless its matrix has two settings."""
-    axes = tuple(dict.fromkeys(path for plan, _ in runs for path in plan.matrix))
-    if len(axes) != 2 or any(len(plan.matrix) != 2 for plan, _ in runs):
+    """A surface for each variant and each metric that the file uses; none unless its matrix has two settings.
+
+    A surface whose cells all have the same median is left out.
+    """
+    plans = [plan for plan, _ in runs]
+    axes = tuple(dict.fromkeys(path for plan in plans for path in plan.matrix))
+    if len(axes) != 2 or any(len(plan.matrix) != 2 for plan in plans):
         return
-    claims = dict.fromkeys(claim for plan, _ in runs for claim in plan.claims if claim.metric)
-    lines = dict.fromkeys(text for plan, _ in runs for text in (*plan.expect, *plan.group_expect))
-    claimed = [
-        (expect.reference(claim.metric), expect.quantity(text).value) for claim in claims for text in claim.figures
-    ]
-    named = [metric for metric, _ in claimed] + [metric for text in lines for metric in references(text)]
-    variants = dict.fromkeys(plan.variant for plan, _ in runs) if named else {}
-    by_variant = {variant: _by_cell([run for run in runs if run[0].variant == variant], axes) for variant in variants}
+    claimed = _claimed_values(plans)
+    named = [metric for metric, _ in claimed]
+    for text in dict.fromkeys(text for plan in plans for text in (*plan.expect, *plan.group_expect)):
+        named += references(text)
+    if not named:
+        return
+    by_variant = _by_variant_and_cell(runs, axes)
     for name in dict.fromkeys(metric.name + metric.labels for metric in named):
-        matching = [(metric, value) for metric, value in claimed if metric.name + metric.labels == name]
         for variant, by_cell in by_variant.items():
-            cells = {
-                cell: values
-                for cell, measured in by_cell.items()
-                if (values := sorted(metrics[name] for metrics in measured if name in metrics))
-            }
-            thresholds = sorted(
-                {value / metric.in_base_units(1.0) for metric, value in matching if metric.variant in (None, variant)}
-            )
+            cells = _values_by_cell(name, by_cell)
             if len({median(values) for values in cells.values()}) > 1:
-                yield Surface(name, variant, (axes[0], axes[1]), cells, tuple(thresholds), by_cell)
+                yield Surface(name, variant, axes, cells, _figures(name, variant, claimed), by_cell)
 
 
-def _by_cell(runs: Sequence[tuple[Plan, Summary]], axes: Sequence[str]) -> dict[AxisValues, list[Metrics]]:
-    by_cell: dict[AxisValues, list[Metrics]] = {}
+def _claimed_values(plans: Sequence[Plan]) -> list[tuple[expect.Reference, float]]:
+    """Each value that a claim of these plans gives for a metric, in base units."""
+    claimed = []
+    for claim in dict.fromkeys(claim for plan in plans for claim in plan.claims):
+        if claim.metric:
+            for figure in claim.figures:
+                claimed.append((expect.reference(claim.metric), expect.quantity(figure).value))
+    return claimed
+
+
+def _figures(name: str, variant: str | None, claimed: Sequence[tuple[expect.Reference, float]]) -> tuple[float, ...]:
+    """The values that are claimed for one metric of one variant, sorted, in the metric's unit."""
+    figures = set()
+    for metric, value in claimed:
+        if metric.name + metric.labels == name and metric.variant in (None, variant):
+            figures.add(value / metric.in_base_units(1.0))
+    return tuple(sorted(figures))
+
+
+def _values_by_cell(name: str, by_cell: _RunsByCell) -> dict[AxisValues, list[float]]:
+    """The sorted values of a metric in each cell that has any."""
+    cells = {}
+    for cell, runs in by_cell.items():
+        if values := sorted(metrics[name] for metrics in runs if name in metrics):
+            cells[cell] = values
+    return cells
+
+
+def _by_variant_and_cell(runs: Sequence[tuple[Plan, Summary]], axes: Sequence[str]) -> dict[str | None, _RunsByCell]:
+    """The metrics of each run, without those that can't be trusted because the machine was too small."""
+    by_variant: dict[str | None, _RunsByCell] = {}
     for plan, summary in runs:
         cell = (plain_text(plan.matrix[axes[0]]), plain_text(plan.matrix[axes[1]]))
         metrics = trusted(summary.metrics, too_small=summary.too_small)
-        by_cell.setdefault(cell, []).append({name: value for name, value in metrics.items() if value is not None})
-    return by_cell
+        known = {name: value for name, value in metrics.items() if value is not None}
+        by_variant.setdefault(plan.variant, {}).setdefault(cell, []).append(known)
+    return by_variant

@@ -21,7 +21,9 @@ if TYPE_CHECKING:  # it imports numpy
 
 CALM = ("before", "after")
 _GAP = re.compile(re.escape(NO_REQUESTS) + "+")
-SHORT_GAP, SHORT_GAP_NS = 5, 1_000_000_000  # in steps and in time; at a low rate, many steps have no request
+# At a low rate many steps have no request. A gap that is this short, in steps or in time, counts as served.
+SHORT_GAP = 5
+SHORT_GAP_NS = 1_000_000_000
 
 
 def users_of(table: Table) -> UserTimeline:
@@ -39,8 +41,15 @@ def _spans(table: Table, stages: tuple[str, ...]) -> list[Span]:
 
 
 def _throughputs_ops_s(table: Table, spans: list[Span]) -> dict[str, float]:
-    cells = {name: table.cell(table.groups(workload=name), spans) for name in sorted(table.closed_loops) if spans}
-    return {name: cell.throughput_ops_s for name, cell in cells.items() if cell.throughput_ops_s is not None}
+    """The throughput of each closed loop that has one in these spans."""
+    if not spans:
+        return {}
+    throughputs_ops_s = {}
+    for workload in sorted(table.closed_loops):
+        cell = table.cell(table.groups(workload=workload), spans)
+        if cell.throughput_ops_s is not None:
+            throughputs_ops_s[workload] = cell.throughput_ops_s
+    return throughputs_ops_s
 
 
 def divided(span: Span, count: int) -> list[Span]:
@@ -57,12 +66,24 @@ def steps_of(part: Span, whole: Span) -> range:
 
 
 def _pool_steps(table: Table, pool: Pool) -> PoolSteps:
-    tenths = ""
+    """A pool over time. Each step has a digit for the tenths of it in which the pool was served, at most 9."""
+    digits = ""
     for step in divided(table.span, STEPS):
-        down = pool.downtime.share(step)
-        is_used = down or any(table.cell([group], [step]).requests for group in pool.groups)
-        tenths += str(min(int(10 - 10 * down), 9)) if is_used else NO_REQUESTS
-    short = max(SHORT_GAP, STEPS * SHORT_GAP_NS / max(1, table.span.end_ns - table.span.begin_ns))
-    tenths = _GAP.sub(lambda gap: gap[0] if len(gap[0]) > short else FULL * len(gap[0]), tenths)
+        down_share = pool.downtime.share(step)
+        if down_share or any(table.cell([group], [step]).requests for group in pool.groups):
+            digits += str(min(int(10 - 10 * down_share), 9))
+        else:
+            digits += NO_REQUESTS
     groups = tuple(UserGroup(*group) for group in pool.groups)
-    return PoolSteps(groups, tenths, table.downtime_ms(pool.groups) or 0.0, bool(pool.lasts_to_end))
+    downtime_ms = table.downtime_ms(pool.groups) or 0.0
+    return PoolSteps(groups, _without_short_gaps(digits, table.span), downtime_ms, bool(pool.lasts_to_end))
+
+
+def _without_short_gaps(digits: str, span: Span) -> str:
+    most_steps = max(SHORT_GAP, STEPS * SHORT_GAP_NS / max(1, span.end_ns - span.begin_ns))
+
+    def filled_if_short(match: re.Match[str]) -> str:
+        gap = match.group()
+        return FULL * len(gap) if len(gap) <= most_steps else gap
+
+    return _GAP.sub(filled_if_short, digits)
