@@ -1,8 +1,12 @@
-"""Makes the table from the summaries of runs. A downtime is that of a run's table of users."""
+"""Makes the table of designs under scenarios from the summaries of runs.
+
+A run's downtime is that of the users who were down longest, less what the same users had in the calm run: the run of
+the same design and seed without faults.
+"""
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.experiments.harms.result import whole
@@ -14,7 +18,8 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import design_of, is_baseline, row_title, scenario_of, setup_of
 from splitbrain.experiments.scenario import ScenarioPlan
 from splitbrain.experiments.store import Summary
-from splitbrain.experiments.store.timeline import PoolSteps, UserGroup, UserTimeline
+from splitbrain.experiments.store.harms import Harm
+from splitbrain.experiments.store.timeline import UserGroup, UserTimeline
 from splitbrain.experiments.survival.names import design_names, short_places
 from splitbrain.experiments.survival.table import (
     GRAVE,
@@ -27,110 +32,195 @@ from splitbrain.experiments.survival.table import (
     is_longer,
 )
 
-_Places: TypeAlias = dict[str, list[Run]]
-_Designs: TypeAlias = Mapping[str, Sequence[Run]]
+_RunsByPlace: TypeAlias = dict[str, list[Run]]
+_RunsByDesign: TypeAlias = Mapping[str, Sequence[Run]]
+
+
+class _CellRun(NamedTuple):
+    """A run, with the row and the column of its cell."""
+
+    scenario: ScenarioPlan
+    design: str
+    plan: Plan
+    summary: Summary
 
 
 def survival_of(runs: Iterable[Run]) -> Survival | None:
     """The table of one experiment's runs; None unless they ran under several scenarios, or at several places."""
-    runs = sorted(runs, key=lambda run: run[0].place)
-    scenarios = [scenario_of(plan) for plan, _ in runs]
-    if not all(scenarios) or len({one.selector for one in scenarios if one and not one.is_baseline}) < 2:
+    runs = sorted(runs, key=_order_in_file)
+    plans = [plan for plan, _ in runs]
+    if not _has_several_scenarios(plans):
         return None
+    names = design_names(plans)
     designs: dict[str, list[Run]] = {}
-    names = design_names([plan for plan, _ in runs])
     for plan, summary in runs:
         designs.setdefault(names[design_of(plan)], []).append((plan, summary))
-    is_mixed = any(len({(plan.experiment, plan.fabric) for plan, _ in own}) > 1 for own in designs.values())
-    return None if is_mixed else table_of(designs)
+    for design_runs in designs.values():
+        if len({(plan.experiment, plan.fabric) for plan, _ in design_runs}) > 1:
+            return None  # one column would mix runs that can't be compared
+    return table_of(designs)
 
 
-def table_of(designs: _Designs) -> Survival:
-    """The table with these columns."""
-    designs = {design: against_calm(runs) for design, runs in designs.items()}
-    baselines = {design: tuple(run for run in runs if is_baseline(run[0])) for design, runs in designs.items()}
-    designs = {design: [run for run in runs if not is_baseline(run[0])] for design, runs in designs.items()}
-    found = [(one, design, run) for design, runs in designs.items() for run in runs if (one := scenario_of(run[0]))]
-    scenarios: dict[str, ScenarioPlan] = {}
-    plans: dict[str, list[Plan]] = {}
-    cells: dict[tuple[str, str], _Places] = {}
-    for scenario, design, run in sorted(found, key=lambda each: (each[0].row, each[2][0].place)):
-        scenarios.setdefault(scenario.name, scenario)
-        plans.setdefault(scenario.name, []).append(run[0])
-        cells.setdefault((scenario.name, design), {}).setdefault(scenario.place, []).append(run)
-    calm = next((name for name, scenario in scenarios.items() if scenario.is_calm), "")
-    calm_runs = {design: [*cells.get((calm, design), {}).get("", []), *baselines[design]] for design in designs}
-    titles = {name: row_title(plans[name]) for name in scenarios}
-    counts = Counter(titles.values())
-    reasons = {(left.name, design): left.why for scenario, design, _ in found for left in scenario.left_out}
-    rows = {
-        name: Scenario(
-            name,
-            title if counts[title] == 1 else f"{title} ({number})",
-            tuple(
-                _outcome(cells[name, design], () if name == calm else calm_runs[design])
-                if (name, design) in cells
-                else Outcome(why_not=reasons.get((name, design), "this design has no run of that scenario"))
-                for design in designs
-            ),
-        )
-        for number, (name, title) in enumerate(titles.items(), 1)
-    }
-    any_scenario = {design: scenario for scenario, design, _ in found}
+def _order_in_file(run: Run) -> int:
+    plan, _ = run
+    return plan.place
+
+
+def _has_several_scenarios(plans: Sequence[Plan]) -> bool:
+    """Whether every plan has a scenario, and there are at least two scenarios or places among them."""
+    selectors = set()
+    for plan in plans:
+        scenario = scenario_of(plan)
+        if not scenario:
+            return False
+        if not scenario.is_baseline:
+            selectors.add(scenario.selector)
+    return len(selectors) >= 2
+
+
+def table_of(designs: _RunsByDesign) -> Survival:
+    """The table with a column for each of these designs."""
+    cell_runs: list[_CellRun] = []
+    baselines: dict[str, list[Run]] = {design: [] for design in designs}  # the calm runs that are in no row
+    for design, runs in designs.items():
+        for plan, summary in against_calm(runs):
+            if is_baseline(plan):
+                baselines[design].append((plan, summary))
+            elif scenario := scenario_of(plan):
+                cell_runs.append(_CellRun(scenario, design, plan, summary))
+    calm_row, failure_rows = _rows(cell_runs, baselines)
+    any_scenario_by_design = {run.design: run.scenario for run in cell_runs}
     return Survival(
         designs=tuple(designs),
-        calm=rows.pop(calm, None),
-        failures=tuple(rows.values()),
-        left_out=tuple(_left_out(any_scenario)),
-        without_row=tuple(_left_out(any_scenario, shown=rows)),
-        baselines=tuple(baselines.values()),
-        short_places=short_places({one.place for one, _, _ in found}, [run[0] for _, _, run in found]),
+        calm=calm_row,
+        failures=failure_rows,
+        left_out=tuple(_left_out(any_scenario_by_design)),
+        without_row=tuple(_left_out(any_scenario_by_design, shown={row.name for row in failure_rows})),
+        baselines=tuple(tuple(runs) for runs in baselines.values()),
+        short_places=short_places({run.scenario.place for run in cell_runs}, [run.plan for run in cell_runs]),
     )
 
 
-def _outcome(places: _Places, calm: Sequence[Run]) -> Outcome:
-    setups = {setup_of(plan) for runs in places.values() for plan, _ in runs}
-    by_seed = {run[0].seed: run for run in calm if run[1].state == "complete" and setup_of(run[0]) in setups}
-    return Outcome(tuple(_place(name, runs, by_seed) for name, runs in places.items()))
+def _rows(cell_runs: Sequence[_CellRun], baselines: _RunsByDesign) -> tuple[Scenario | None, tuple[Scenario, ...]]:
+    """The row without faults, if there is one, and the other rows in the order of the file."""
+    scenarios: dict[str, ScenarioPlan] = {}
+    plans_by_scenario: dict[str, list[Plan]] = {}
+    cells: dict[tuple[str, str], _RunsByPlace] = {}  # by scenario and design
+    for scenario, design, plan, summary in sorted(cell_runs, key=lambda run: (run.scenario.row, run.plan.place)):
+        scenarios.setdefault(scenario.name, scenario)
+        plans_by_scenario.setdefault(scenario.name, []).append(plan)
+        runs_by_place = cells.setdefault((scenario.name, design), {})
+        runs_by_place.setdefault(scenario.place, []).append((plan, summary))
+    calm_name = next((name for name, scenario in scenarios.items() if scenario.is_calm), "")
+    why_not = {(lacking.name, run.design): lacking.why for run in cell_runs for lacking in run.scenario.left_out}
+
+    def outcome_of(name: str, design: str) -> Outcome:
+        if (name, design) not in cells:
+            return Outcome(why_not=why_not.get((name, design), "this design has no run of that scenario"))
+        if name == calm_name:
+            return _outcome(cells[name, design], calm_runs=())
+        in_calm_row = cells.get((calm_name, design), {}).get("", [])  # a calm scenario has no places
+        return _outcome(cells[name, design], calm_runs=[*in_calm_row, *baselines[design]])
+
+    rows = {}
+    for name, title in _distinct_titles(plans_by_scenario).items():
+        rows[name] = Scenario(name, title, tuple(outcome_of(name, design) for design in baselines))
+    calm_row = rows.pop(calm_name, None)
+    return calm_row, tuple(rows.values())
 
 
-def _place(name: str, runs: Sequence[Run], calm: Mapping[int, Run]) -> Place:
-    """A mark counts if any seed has it, except that `slower` needs half of them."""
+def _distinct_titles(plans_by_scenario: Mapping[str, Sequence[Plan]]) -> dict[str, str]:
+    """The title of each scenario's row. A title that several rows have gets the number of its row."""
+    titles = {name: row_title(plans) for name, plans in plans_by_scenario.items()}
+    counts = Counter(titles.values())
+    for number, name in enumerate(plans_by_scenario, 1):
+        if counts[titles[name]] > 1:
+            titles[name] += f" ({number})"
+    return titles
+
+
+def _outcome(runs_by_place: _RunsByPlace, calm_runs: Sequence[Run]) -> Outcome:
+    """The cell of one design under one scenario. Only complete calm runs with the scenario's setup are compared."""
+    setups = {setup_of(plan) for runs in runs_by_place.values() for plan, _ in runs}
+    calm_by_seed = {}
+    for plan, summary in calm_runs:
+        if summary.state == "complete" and setup_of(plan) in setups:
+            calm_by_seed[plan.seed] = (plan, summary)
+    return Outcome(tuple(_place(name, runs, calm_by_seed) for name, runs in runs_by_place.items()))
+
+
+def _place(name: str, runs: Sequence[Run], calm_by_seed: Mapping[int, Run]) -> Place:
+    """The downtime and the marks of one place, over its seeds."""
     result = whole(runs)
-    times_ms = [_downtime_ms(run, calm.get(run[0].seed)) for run in runs]
-    marks = [_marks(seed, calm.get(seed.run[0].seed)) for seed in result.seeds]
-    downtime = over_seeds(times_ms, ("not_recovered" in each for each in marks))
-    counts = Counter(mark for each in marks for mark in each)
-    kept = tuple(mark for mark in MARKS if counts[mark] >= (len(runs) / 2 if mark == "slower" else 1))
+    downtimes_ms = []
+    marks_by_seed = []
+    for seed in result.seeds:
+        plan, _ = seed.run
+        calm = calm_by_seed.get(plan.seed)
+        downtimes_ms.append(_downtime_ms(seed.run, calm))
+        marks_by_seed.append(_marks(seed, calm))
+    are_bounds = ["not_recovered" in marks for marks in marks_by_seed]
 
     def interest(index: int) -> tuple[bool, ...]:
-        return (*(mark in marks[index] for mark in GRAVE), result.seeds[index] is result.typical)
+        """A run with a graver mark is of more interest; among equals, the typical one is."""
+        has_grave_marks = [mark in marks_by_seed[index] for mark in GRAVE]
+        return (*has_grave_marks, result.seeds[index] is result.typical)
 
-    return Place(name, downtime, kept, tuple(runs), runs[max(range(len(runs)), key=interest)], result)
+    return Place(
+        name=name,
+        downtime_ms=over_seeds(downtimes_ms, are_bounds),
+        marks=_marks_of_place(marks_by_seed),
+        runs=tuple(runs),
+        shown=runs[max(range(len(runs)), key=interest)],
+        result=result,
+    )
+
+
+def _marks_of_place(marks_by_seed: Sequence[set[Mark]]) -> tuple[Mark, ...]:
+    """A mark counts if any seed has it, except that `slower` needs half of them."""
+    counts = Counter(mark for marks in marks_by_seed for mark in marks)
+    if counts["slower"] < len(marks_by_seed) / 2:
+        del counts["slower"]
+    return tuple(mark for mark in MARKS if counts[mark])
 
 
 def _downtime_ms(run: Run, calm: Run | None) -> float | None:
-    """That of the users who suffer most.
+    """The downtime that the faults added for the users who suffered most.
 
-    None if the run ended early or had no users, and in place of a 0 that shows nothing: its faults hit nothing, or all
-    users are down without them too.
+    None if the run ended early or had no users. Also None in place of a 0 that would prove nothing: if the faults hit
+    nothing, or if all users are down without them too.
     """
     plan, summary = run
-    pools = list(_beside(run, calm))
-    time_ms = max((max(0.0, pool.downtime_ms - usual_ms) for pool, usual_ms in pools), default=None)
-    is_always_down = calm and not any(is_longer(_measured_ns(plan) / 1e6, usual_ms) for _, usual_ms in pools)
-    has_missed = plan.chaos and summary.effects and summary.effects.injected <= summary.effects.missed
-    shows_nothing = (has_missed and not time_ms) or (is_always_down and not is_longer(time_ms or 0, 0))
-    return None if summary.state != "complete" or shows_nothing else time_ms
+    if summary.state != "complete":
+        return None
+    downtimes = list(_downtimes_by_users(run, calm))
+    if not downtimes:
+        return None
+    added_ms = max(max(0.0, downtime_ms - usual_ms) for downtime_ms, usual_ms in downtimes)
+    effects = summary.effects
+    has_hit_nothing = plan.chaos and effects and effects.injected <= effects.missed
+    if has_hit_nothing and not added_ms:
+        return None
+    measured_ms = _measured_ns(plan) / 1e6
+    is_always_down = calm and not any(is_longer(measured_ms, usual_ms) for _, usual_ms in downtimes)
+    if is_always_down and not is_longer(added_ms, 0):
+        return None
+    return added_ms
 
 
-def _beside(run: Run, calm: Run | None) -> Iterator[tuple[PoolSteps, float]]:
-    """For each group of users: its pool, and its downtime without faults in as long a time."""
+def _downtimes_by_users(run: Run, calm: Run | None) -> Iterator[tuple[float, float]]:
+    """For each group of users, in ms: its downtime, and its downtime in the calm run, scaled to this run's length."""
+    plan, summary = run
     usual_ms: dict[UserGroup, float] = {}
     if calm:
-        scale = _measured_ns(run[0]) / _measured_ns(calm[0])
-        usual_ms = {group: pool.downtime_ms * scale for pool in _users(calm[1]).pools for group in pool.groups}
-    return ((pool, usual_ms.get(group, 0.0)) for pool in _users(run[1]).pools for group in pool.groups)
+        calm_plan, calm_summary = calm
+        scale = _measured_ns(plan) / _measured_ns(calm_plan)
+        for pool in _users(calm_summary).pools:
+            for group in pool.groups:
+                usual_ms[group] = pool.downtime_ms * scale
+    for pool in _users(summary).pools:
+        for group in pool.groups:
+            yield pool.downtime_ms, usual_ms.get(group, 0.0)
 
 
 def _measured_ns(plan: Plan) -> int:
@@ -142,47 +232,70 @@ def _users(summary: Summary) -> UserTimeline:
 
 
 def _marks(seed: Seed, calm: Run | None) -> set[Mark]:
+    """What went wrong in one run, apart from its downtime."""
     plan, summary = seed.run
     if summary.state != "complete":
         return {"unknown"}
     verdicts = {verdict.valid for verdict in summary.verdicts.values()}
-    with_usual, faults_ms = seed._replace(harms=seed.harms + seed.impact.usual_harms), _faults_ms(seed.run)
-    unserved = (
-        harm
-        for harm in (seed if calm else with_usual).of_kinds("failed", "slow")
-        if harm.kind == "failed" or (harm.wait_ms or 0) - (harm.usual_wait_ms or 0) > LATE_MARGIN_NS / 1e6
-    )
-    found: dict[Mark, object] = {
-        "lost_writes": any(not harm.lacking for harm in with_usual.of_kinds("lost")),
-        "failed_check": False in verdicts,
-        "not_ok": not summary.ok,
-        "not_recovered": any(harm.lasts_to_end for harm in unserved),
-        "unknown": "unknown" in verdicts or summary.too_small or summary.was_late,
-        "stale_reads": (calm or plan.chaos) and seed.of_kinds("stale"),
-        "slower": (calm or plan.chaos) and any(2 * (one.length_ms or 0) > faults_ms for one in seed.of_kinds("slow")),
-    }
-    return {mark for mark, is_found in found.items() if is_found}
+    with_usual = seed._replace(harms=seed.harms + seed.impact.usual_harms)
+    marks: set[Mark] = set()
+    if any(not harm.lacking for harm in with_usual.of_kinds("lost")):
+        marks.add("lost_writes")
+    if False in verdicts:
+        marks.add("failed_check")
+    if not summary.ok:
+        marks.add("not_ok")
+    # Beside a calm run only what the faults added counts, as for the downtime.
+    request_harms = (seed if calm else with_usual).of_kinds("failed", "slow")
+    if any(harm.lasts_to_end and _is_downtime(harm) for harm in request_harms):
+        marks.add("not_recovered")
+    if "unknown" in verdicts or summary.too_small or summary.was_late:
+        marks.add("unknown")
+    if calm or plan.chaos:  # otherwise there is nothing that the run could be staler or slower than
+        if seed.of_kinds("stale"):
+            marks.add("stale_reads")
+        faults_ms = _faults_ms(seed.run)
+        if any((harm.length_ms or 0) > faults_ms / 2 for harm in seed.of_kinds("slow")):
+            marks.add("slower")
+    return marks
+
+
+def _is_downtime(harm: Harm) -> bool:
+    """Whether requests failed, or were so much slower than usual that they count as not served."""
+    added_wait_ms = (harm.wait_ms or 0) - (harm.usual_wait_ms or 0)
+    return harm.kind == "failed" or added_wait_ms > LATE_MARGIN_NS / 1e6
 
 
 def _faults_ms(run: Run) -> float:
     """The time in which any of the faults that a summary lists was active. Without any, the measured time."""
     plan, summary = run
-    active_ns = until_ns = 0
-    for fault in (faults := summary.effects.faults if summary.effects else ()):
-        begin_ns, until_ns = max(until_ns, fault.injected_ns), max(until_ns, fault.healed_ns or plan.duration_ns)
-        active_ns += until_ns - begin_ns
-    return (active_ns if faults else _measured_ns(plan)) / 1e6
+    if not summary.effects or not summary.effects.faults:
+        return _measured_ns(plan) / 1e6
+    active_ns = 0
+    counted_until_ns = 0  # faults may overlap, and such a time counts once
+    for fault in summary.effects.faults:
+        begin_ns = max(counted_until_ns, fault.injected_ns)
+        end_ns = max(counted_until_ns, fault.healed_ns or plan.duration_ns)
+        active_ns += end_ns - begin_ns
+        counted_until_ns = end_ns
+    return active_ns / 1e6
 
 
-def _left_out(designs: Mapping[str, ScenarioPlan], *, shown: Collection[str] = ()) -> Iterator[str]:
-    """A text for each reason, given any scenario of each design. The scenarios `shown` get none."""
-    lacking: dict[tuple[str, str], list[str]] = {}
-    for design, scenario in designs.items():
-        for one in scenario.left_out:
-            if one.name not in shown:
-                lacking.setdefault((one.title, one.why), []).append(design)
-    titles: dict[str, list[str]] = {}
-    for (title, why), names in lacking.items():
-        whose = f" for {', '.join(names)}" * (len(names) < len(designs))
-        titles.setdefault(f"{whose} ({why})", []).append(title)
-    return (", ".join(own) + reason for reason, own in titles.items())
+def _left_out(any_scenario_by_design: Mapping[str, ScenarioPlan], *, shown: Collection[str] = ()) -> Iterator[str]:
+    """A text for each reason why scenarios did not run: `TITLE, TITLE for DESIGN (REASON)`.
+
+    Args:
+        any_scenario_by_design: any one will do, since each lists all the scenarios that its design lacks.
+        shown: the names of scenarios that need no text.
+    """
+    designs_lacking: dict[tuple[str, str], list[str]] = {}  # by title and reason
+    for design, scenario in any_scenario_by_design.items():
+        for lacking in scenario.left_out:
+            if lacking.name not in shown:
+                designs_lacking.setdefault((lacking.title, lacking.why), []).append(design)
+    titles_by_ending: dict[str, list[str]] = {}
+    for (title, why), designs in designs_lacking.items():
+        for_designs = f" for {', '.join(designs)}" if len(designs) < len(any_scenario_by_design) else ""
+        titles_by_ending.setdefault(f"{for_designs} ({why})", []).append(title)
+    for ending, titles in titles_by_ending.items():
+        yield ", ".join(titles) + ending

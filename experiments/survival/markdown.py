@@ -12,6 +12,9 @@ from splitbrain.experiments.survival.table import Survival
 def group_lines(table: Survival) -> Iterator[str]:
     """What ran, the table of harms, and what was left out."""
     harms = harm_table(table)
-    yield escaped(f"{table.runs[0][0].experiment}: {words.size_text(table)}{untested_count(harms)}")
-    yield from (*paragraphs(words.facts(table)), "", *markdown_lines(harms, words.heads(table)))
+    plan, _ = table.runs[0]
+    yield escaped(f"{plan.experiment}: {words.size_text(table)}{untested_count(harms)}")
+    yield from paragraphs(words.facts(table))
+    yield ""
+    yield from markdown_lines(harms, words.heads(table))
     yield from paragraphs(words.left_out(table))

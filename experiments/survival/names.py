@@ -13,7 +13,7 @@ from splitbrain.experiments.plan.short_names import short_names
 
 
 def as_design(plan: Plan) -> Plan:
-    """A plan whose point is only its design."""
+    """The plan without its scenario, so that the plans of one design get the same name."""
     return replace(plan, matrix=design_point(plan), scenario=UNSET)
 
 
@@ -24,7 +24,12 @@ def design_names(plans: Sequence[Plan]) -> dict[str, str]:
 
 def short_places(places: Iterable[str], plans: Sequence[Plan]) -> dict[str, str]:
     """Each place with its regions cut to their first word, where no other region has that word."""
-    words = {region: region.partition("-")[0] for plan in plans for region in plan.cluster.regions}
-    counts = Counter(words.values())
-    short = {region: word for region, word in words.items() if counts[word] == 1}
-    return {place: re.sub(r"[\w-]+", lambda name: short.get(name[0], name[0]), place) for place in places}
+    first_words = {region: region.partition("-")[0] for plan in plans for region in plan.cluster.regions}
+    counts = Counter(first_words.values())
+    short_regions = {region: word for region, word in first_words.items() if counts[word] == 1}
+
+    def shortened(match: re.Match[str]) -> str:
+        name = match.group()
+        return short_regions.get(name, name)
+
+    return {place: re.sub(r"[\w-]+", shortened, place) for place in places}

@@ -8,16 +8,22 @@ from splitbrain.experiments.survival.table import Scenario, Survival
 
 
 def table_by_place(table: Survival, harms: HarmTable, *, is_whole: bool = False) -> HarmTable:
-    """`harms` with the rows of `table`, in the order of the file. With `is_whole`, cells have all harms."""
-    usual = [cell.result for cell in harms.usual.cells if cell.result]
-    cells = tuple(usual_cell(one, with_checks=table.calm is not None, is_whole=is_whole) for one in usual)
-    rows = tuple(row for scenario in table.failures for row in _rows(scenario, usual, is_whole=is_whole))
-    return harms._replace(usual=harms.usual._replace(cells=cells), rows=rows)
+    """`harms` with a row for each place of `table`, in the file's order. With `is_whole`, cells have all harms."""
+    usual_results = [cell.result for cell in harms.usual.cells if cell.result]
+    has_calm = table.calm is not None
+    usual_cells = tuple(usual_cell(result, with_checks=has_calm, is_whole=is_whole) for result in usual_results)
+    rows: list[HarmRow] = []
+    for scenario in table.failures:
+        rows += _rows(scenario, usual_results, is_whole=is_whole)
+    return harms._replace(usual=harms.usual._replace(cells=usual_cells), rows=tuple(rows))
 
 
-def _rows(scenario: Scenario, usual: Sequence[Result], *, is_whole: bool) -> Iterator[HarmRow]:
-    columns = [{place.name: place.result for place in cell.places} for cell in scenario.cells]
-    for name in dict.fromkeys(name for column in columns for name in column):
-        designs = zip(columns, usual, scenario.cells, strict=True)
-        cells = (cell_of(at.get(name), calm, is_whole=is_whole, why_not=cell.why_not) for at, calm, cell in designs)
-        yield HarmRow((scenario.title,), tuple(cells), (scenario.name,), (name,), f"at {name}" * bool(name))
+def _rows(scenario: Scenario, usual_results: Sequence[Result], *, is_whole: bool) -> Iterator[HarmRow]:
+    """A row for each place at which any design had this scenario."""
+    columns = [outcome.results_by_place for outcome in scenario.cells]
+    for place in dict.fromkeys(place for results in columns for place in results):
+        cells = []
+        for results, usual, outcome in zip(columns, usual_results, scenario.cells, strict=True):
+            cells.append(cell_of(results.get(place), usual, is_whole=is_whole, why_not=outcome.why_not))
+        at_place = f"at {place}" if place else ""
+        yield HarmRow((scenario.title,), tuple(cells), (scenario.name,), (place,), at_place)

@@ -1,4 +1,8 @@
-"""The table of designs under scenarios, as data."""
+"""The table of designs under scenarios, as data.
+
+A `Survival` has a `Scenario` for each row. That has an `Outcome` for each design, and that a `Place` for each place
+where the fault was injected. A `Mark` is something that went wrong there, apart from downtime.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from math import sqrt
@@ -14,13 +18,15 @@ from splitbrain.experiments.harms.severity import total_severity, worst_first
 from splitbrain.experiments.over_seeds import OverSeeds
 from splitbrain.experiments.overview.results import Run
 from splitbrain.experiments.store.harms import Harm, Impact, exits_by_key
+from splitbrain.experiments.store.summary import StepRecord
 
 Mark: TypeAlias = Literal["lost_writes", "failed_check", "not_ok", "not_recovered", "unknown", "stale_reads", "slower"]
 MARKS: tuple[Mark, ...] = get_args(Mark)  # the gravest first
 GRAVE = MARKS[:4]  # worse than any downtime
 
-ALIKE, LEAST_MS = 0.8, 100  # downtimes within this factor, or this difference, are alike
-DEVIATIONS = 2.5  # of the counts of harmed requests, from which two places differ
+ALIKE = 0.8  # two downtimes are alike if the shorter is at least this share of the longer
+LEAST_MS = 100  # they are also alike if they differ by less than this
+DEVIATIONS = 2.5  # two places differ if their counts of harmed requests are this many standard deviations apart
 
 
 def is_longer(time_ms: float, than_ms: float) -> bool:
@@ -49,22 +55,36 @@ class Place(NamedTuple):
 
     def is_down_longer(self, other: "Place") -> bool:
         """Whether it has more downtime than another place, and more harm than chance explains."""
-        harms = [[seed.of_kinds("failed", "slow") for seed in place.result.seeds] for place in (self, other)]
-        here_s, there_s = ([total_severity(seed) for seed in seeds] or [0] for seeds in harms)
-        if not is_longer(self.median_ms, other.median_ms) or min(here_s) <= max(there_s):
+        if not is_longer(self.median_ms, other.median_ms):
             return False
-        every = [harm for seeds in harms for seed in seeds for harm in seed]
-        if any(harm.throughput_ops_s is not None for harm in every):  # a closed loop's few requests take a long time
+        harms_here, harms_there = _request_harms_by_seed(self), _request_harms_by_seed(other)
+        severities_here_s = [total_severity(harms) for harms in harms_here] or [0]
+        severities_there_s = [total_severity(harms) for harms in harms_there] or [0]
+        if min(severities_here_s) <= max(severities_there_s):  # every seed here must be worse than every seed there
+            return False
+        all_harms = [harm for harms in (*harms_here, *harms_there) for harm in harms]
+        # A closed loop sends few requests while it is harmed, each of which takes long, so their count says little.
+        if any(harm.throughput_ops_s is not None for harm in all_harms):
             return True
-        contrast = (median(here_s) - median(there_s)) / (median(here_s) + median(there_s))
-        return contrast * sqrt(sum(harm.count for harm in every)) >= DEVIATIONS
+        # If chance alone divides n harmed requests between two places, this contrast deviates by 1 / sqrt(n).
+        here_s, there_s = median(severities_here_s), median(severities_there_s)
+        contrast = (here_s - there_s) / (here_s + there_s)
+        return contrast * sqrt(sum(harm.count for harm in all_harms)) >= DEVIATIONS
+
+
+def _request_harms_by_seed(place: Place) -> list[Sequence[Harm]]:
+    return [seed.of_kinds("failed", "slow") for seed in place.result.seeds]
 
 
 class Outcome(NamedTuple):
     """A cell: one design under one scenario."""
 
     places: tuple[Place, ...] = ()  # none if the design lacks the scenario
-    why_not: str = ""  # and then the reason
+    why_not: str = ""  # the reason why it lacks the scenario
+
+    @property
+    def results_by_place(self) -> dict[str, Result]:
+        return {place.name: place.result for place in self.places}
 
     @property
     def places_in_all(self) -> int:
@@ -76,12 +96,13 @@ class Outcome(NamedTuple):
     @property
     def worst(self) -> Place | None:
         """The place with the longest median downtime; None if no place has one."""
-        return max((one for one in self.places if one.downtime_ms), key=lambda one: one.median_ms, default=None)
+        measured = [place for place in self.places if place.downtime_ms]
+        return max(measured, key=lambda place: place.median_ms, default=None)
 
     @property
     def gravest(self) -> Place | None:
         """The place to look at first: a grave mark counts for more than harm to requests."""
-        return max(self.places, key=lambda one: one.gravity, default=None)
+        return max(self.places, key=lambda place: place.gravity, default=None)
 
     @property
     def downtime_ms(self) -> float | None:
@@ -89,18 +110,20 @@ class Outcome(NamedTuple):
 
     @property
     def marks(self) -> tuple[Mark, ...]:
-        """Those of any place."""
+        """The marks that any place has, the gravest first."""
         return tuple(mark for mark in MARKS if any(mark in place.marks for place in self.places))
 
     @property
     def place(self) -> str:
         """The name of the worst place; empty if the others are about as bad."""
         worst = self.worst
-        return worst.name if worst and any(worst.is_down_longer(one) for one in self.places if one.downtime_ms) else ""
+        if worst and any(worst.is_down_longer(other) for other in self.places if other.downtime_ms):
+            return worst.name
+        return ""
 
 
 class Scenario(NamedTuple):
-    """A row."""
+    """A row: all designs under one scenario."""
 
     name: str
     title: str
@@ -124,32 +147,43 @@ class Survival(NamedTuple):
 
     @property
     def runs(self) -> list[Run]:
-        return [*self._in_cells(range(len(self.designs))), *(run for own in self.baselines for run in own)]
+        """All runs: those in the cells, row by row, and then the baselines."""
+        runs = list(self._in_cells(range(len(self.designs))))
+        for baselines in self.baselines:
+            runs += baselines
+        return runs
 
     def runs_of(self, column: int) -> list[Run]:
-        return [*self._in_cells([column]), *(self.baselines[column] if self.baselines else ())]
+        """All runs of one design."""
+        runs = list(self._in_cells([column]))
+        if self.baselines:
+            runs += self.baselines[column]
+        return runs
 
     def _in_cells(self, columns: Sequence[int]) -> Iterator[Run]:
-        return (run for row in self.rows for one in columns for place in row.cells[one].places for run in place.runs)
+        for row in self.rows:
+            for column in columns:
+                for place in row.cells[column].places:
+                    yield from place.runs
 
     def only(self, column: int, name: str) -> "Survival":
         """The table of one design under one scenario, and without faults."""
 
-        def own(row: Scenario) -> Scenario:
+        def narrowed(row: Scenario) -> Scenario:
             return row._replace(cells=(row.cells[column],))
 
-        failures = tuple(own(row) for row in self.failures if row.name == name)
-        calm = self.calm and own(self.calm)
+        failures = tuple(narrowed(row) for row in self.failures if row.name == name)
+        calm = narrowed(self.calm) if self.calm else None
         return self._replace(designs=(self.designs[column],), calm=calm, failures=failures, baselines=())
 
     def records(self) -> list[dict[str, Any]]:
         """Each cell that has runs, as plain values."""
-        return [
-            {"scenario": row.name, "design": design} | _cell_record(cell, cell.gravest)
-            for row in self.rows
-            for design, cell in zip(self.designs, row.cells, strict=True)
-            if cell.gravest
-        ]
+        records = []
+        for row in self.rows:
+            for design, cell in zip(self.designs, row.cells, strict=True):
+                if gravest := cell.gravest:
+                    records.append({"scenario": row.name, "design": design, **_cell_record(cell, gravest)})
+        return records
 
     def to_json(self) -> dict[str, Any]:
         return {"cells": self.records(), "left_out": list(self.left_out)}
@@ -159,7 +193,7 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
     _, summary = gravest.shown
     impact = summary.impact or Impact()
     exits = tuple(ended for place in cell.places for ended in place.result.exits)
-    return {
+    record = {
         "downtime_ms": cell.downtime_ms,
         "place": cell.place,
         "marks": list(cell.marks),
@@ -171,7 +205,10 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
         "not_tested": _untested(cell.places),
         "run": summary.run,
         "places": list(map(_place_record, cell.places)),
-    } | ({"places_in_all": cell.places_in_all} if cell.places_in_all else {})
+    }
+    if cell.places_in_all:
+        record["places_in_all"] = cell.places_in_all
+    return record
 
 
 def _place_record(place: Place) -> dict[str, Any]:
@@ -186,19 +223,27 @@ def _place_record(place: Place) -> dict[str, Any]:
 
 
 def _untested(places: Sequence[Place]) -> Any:
-    return _plain(list(dict.fromkeys(step for place in places for _, run in place.runs for step in run.untested_steps)))
+    """The steps that any run of these places left untested, each once, as plain values."""
+    steps: list[StepRecord] = []
+    for place in places:
+        for _, summary in place.runs:
+            steps += summary.untested_steps
+    return _plain(list(dict.fromkeys(steps)))
 
 
-def _harms(place: Place, places: Sequence[Place]) -> tuple[Harm, ...]:
-    """Those of a place's shown run, and the checks and losses that only other runs of these places have."""
-    own = (place.shown[1].impact or Impact()).harms
-    graves: dict[object, Harm] = {}
-    for harm in (*own, *(shown.harm for one in places for shown in one.result.shown)):
+def _harms(place: Place, all_places: Sequence[Place]) -> tuple[Harm, ...]:
+    """The harms of a place's shown run, and the failed checks and losses that only other runs of `all_places` have."""
+    _, summary = place.shown
+    of_shown_run = (summary.impact or Impact()).harms
+    of_all_runs = [shown.harm for other in all_places for shown in other.result.shown]
+    grave_harms: dict[object, Harm] = {}
+    for harm in (*of_shown_run, *of_all_runs):
         if harm.kind in GRAVE_KINDS:
-            graves.setdefault(identity(harm), harm)
-    return worst_first((*own, *(harm for harm in graves.values() if harm not in own)))
+            grave_harms.setdefault(identity(harm), harm)
+    only_of_others = [harm for harm in grave_harms.values() if harm not in of_shown_run]
+    return worst_first((*of_shown_run, *only_of_others))
 
 
 def _plain(values: Sequence[msgspec.Struct]) -> Any:
-    """As JSON has them, with lists for tuples."""
+    """The values as they would be read from JSON: dicts, and lists in place of tuples."""
     return msgspec.json.decode(msgspec.json.encode(values))
