@@ -31,12 +31,12 @@ class Plans(NamedTuple):
     """A design's plans for one seed."""
 
     faulty: Plan
-    calm: Plan | None = None  # against which that is measured
+    calm: Plan | None = None  # the plan without faults, against which `faulty` is measured
 
 
 @dataclass(frozen=True)
 class Design:
-    """A run as one of the plans of a file."""
+    """A run's plan together with the file that gives it, so that the plan can be made again with other settings."""
 
     path: Path
     tree: Tree
@@ -49,16 +49,18 @@ class Design:
 
     @cached_property
     def plans(self) -> Plans | None:
-        """None if the file does not give the run. Raises InvalidFile."""
-        found = self._plans_in(self._spec)
-        return found if found and _fault_and_design(found.faulty) == _fault_and_design(self.plan) else None
+        """The plans of the unchanged design; None if the file does not give the run. Raises InvalidFile."""
+        plans = self._plans_in(self._spec)
+        if plans and _fault_and_design(plans.faulty) == _fault_and_design(self.plan):
+            return plans
+        return None
 
     @property
     def file(self) -> ExperimentFile:
         """The run's settings."""
-        points = self._spec.points
+        wanted = (self.plan.variant, self.plan.matrix)
         file: ExperimentFile = next(
-            one.file for one in points if (one.variant, one.matrix) == (self.plan.variant, self.plan.matrix)
+            point.file for point in self._spec.points if (point.variant, point.matrix) == wanted
         )
         return file
 
@@ -68,7 +70,7 @@ class Design:
         if variant and "." in variant:  # a dotted path can't name it
             inside = ", ".join(f"{path}: {text}" for path, text in values.items())
             return {overrides.VARIANTS: f"{{{variant}: {{{inside}}}}}"} | self._pinned_wait
-        prefix = f"{overrides.VARIANTS}.{variant}." * bool(variant)
+        prefix = f"{overrides.VARIANTS}.{variant}." if variant else ""
         return {prefix + path: text for path, text in values.items()} | self._pinned_wait
 
     def changed(self, values: Mapping[str, str]) -> Plans | None:
@@ -77,48 +79,73 @@ class Design:
             spec = self._spec_with(self.sets_for(values))
         except InvalidFile:
             return None
-        found = self._plans_in(spec)
-        if found is None or {one.path for one in spec.idle} - {one.path for one in self._spec.idle}:
+        plans = self._plans_in(spec)
+        if plans is None:
             return None
-        (fault, design), (old_fault, old_design) = map(_fault_and_design, (found.faulty, self.plan))
-        return found if fault == old_fault and design != old_design else None
+        idle_before = {warning.path for warning in self._spec.idle}  # the settings that have no effect
+        if any(warning.path not in idle_before for warning in spec.idle):
+            return None
+        fault, design = _fault_and_design(plans.faulty)
+        old_fault, old_design = _fault_and_design(self.plan)
+        return plans if fault == old_fault and design != old_design else None
 
     @cached_property
     def _pinned_wait(self) -> dict[str, str]:
+        """The `--set` value that keeps `longest_wait` as it is; empty if the faults' times don't depend on settings.
+
+        Scenarios with places take their times from the longest timeout of the designs. A change of that timeout would
+        otherwise move the fault too, and the runs could not be compared.
+        """
         tree = with_overrides(self.tree, self.sets)
-        if not has_scenarios(tree) or longest_wait_ns(tree) or not any(KEY in row.tree.keys for row in rows_of(tree)):
+        if not has_scenarios(tree) or longest_wait_ns(tree):
             return {}
-        designs = (overrides.merged(one.tree, ANY_DURATION) for one in combinations(tree))
-        wait_ns = times_of([file_model().model_validate(one.plain()) for one in designs]).wait
+        if not any(KEY in row.tree.keys for row in rows_of(tree)):
+            return {}
+        trees = (overrides.merged(combination.tree, ANY_DURATION) for combination in combinations(tree))
+        files = [file_model().model_validate(design_tree.plain()) for design_tree in trees]
+        wait_ns = times_of(files).wait
         return {f"{overrides.SCENARIOS}.{WAIT}": duration_text(wait_ns)}
 
     def _spec_with(self, sets: Mapping[str, str]) -> Spec:
         return spec_of(self.tree, self.path, {**self.sets, **sets}, chosen=self.plan.variant)
 
     def _plans_in(self, spec: Spec) -> Plans | None:
-        plan = self.plan
-        points = tuple(one for one in spec.points if one.variant == plan.variant)
-        every = unfold(msgspec.structs.replace(spec, points=points), fabric=SIMULATOR)
-        every = [one for one in every if one.seed == plan.seed] or [one for one in every if one.seed == every[0].seed]
-        own = [msgspec.structs.replace(one, seed=plan.seed) for one in every if design_point(one) == design_point(plan)]
-        calm = next((one for one in own if is_calm_for(one, plan)), None)
-        return next((Plans(one, calm) for one in own if one.matrix == plan.matrix), None)
+        """The plans of a spec that have the run's variant and point, with its seed; None if the spec lacks them."""
+        points = tuple(point for point in spec.points if point.variant == self.plan.variant)
+        plans = unfold(msgspec.structs.replace(spec, points=points), fabric=SIMULATOR)
+        if not plans:
+            return None
+        # The run's seed need not be in the file. Then the plans of the file's first seed get it.
+        seed = self.plan.seed if any(plan.seed == self.plan.seed for plan in plans) else plans[0].seed
+        of_design = []
+        for plan in plans:
+            if plan.seed == seed and design_point(plan) == design_point(self.plan):
+                of_design.append(msgspec.structs.replace(plan, seed=self.plan.seed))
+        calm = next((plan for plan in of_design if is_calm_for(plan, self.plan)), None)
+        for plan in of_design:
+            if plan.matrix == self.plan.matrix:
+                return Plans(plan, calm)
+        return None
 
 
 def is_calm_for(plan: Plan, other: Plan) -> bool:
     """Whether a plan is a scenario without faults, with the same setup as another plan of its design."""
-    own, others = scenario_of(plan), scenario_of(other)
-    return bool(own and others and (own.is_calm or own.is_baseline) and own.setup == others.setup)
+    scenario, other_scenario = scenario_of(plan), scenario_of(other)
+    if not scenario or not other_scenario:
+        return False
+    return (scenario.is_calm or scenario.is_baseline) and scenario.setup == other_scenario.setup
 
 
 def design_in(path: Path, plan: Plan, sets: Mapping[str, str] | None = None) -> Design | None:
     """A plan's design; None unless the file gives that plan.
 
     Args:
-        sets: those that made the plan. None: the file is a stored run's copy, and the plan's `params` have them.
+        sets: the `--set` values that made the plan. None if the file is a stored run's copy: then the plan's `params`
+            have them.
     """
     # The working folder comes last, since it may have other code under the same name.
-    for folder in [path.parent] if sets is not None else [*_folders_of_code(plan), Path()]:
+    folders = [path.parent] if sets is not None else [*_folders_of_code(plan), Path()]
+    for folder in folders:
         with suppress(InvalidFile):
             tree = read_extended(path, folder=folder)
             design = Design(path, tree, _sets_of(plan, tree) if sets is None else sets, plan)
@@ -128,23 +155,27 @@ def design_in(path: Path, plan: Plan, sets: Mapping[str, str] | None = None) -> 
 
 
 def _folders_of_code(plan: Plan) -> Sequence[Path]:
-    """Where the file may have been, since a run does not record that."""
+    """The folders in which the file may have been, which a run does not record: those of its code, and above."""
     return list(dict.fromkeys(folder for path in user_files([plan]).named for folder in path.parents[:2]))
 
 
 def _sets_of(plan: Plan, tree: Tree) -> dict[str, str]:
-    """The plan's `params` that come from neither its variant nor the matrix."""
+    """The `--set` values that made a plan: those of its `params` that come from neither its variant nor the matrix."""
     texts = {path: text for path, text in plan.params.items() if isinstance(text, str) and path not in plan.matrix}
-    of_variants = {path: text for path, text in texts.items() if path.partition(".")[0] == overrides.VARIANTS}
-    own = next(
-        (one.params for one in combinations(with_overrides(tree, of_variants)) if one.variant == plan.variant), {}
-    )
-    return {path: text for path, text in texts.items() if own.get(path) != text}
+    sets_on_variants = {path: text for path, text in texts.items() if path.partition(".")[0] == overrides.VARIANTS}
+    for combination in combinations(with_overrides(tree, sets_on_variants)):
+        if combination.variant == plan.variant:
+            return {path: text for path, text in texts.items() if combination.params.get(path) != text}
+    return texts
 
 
 def _fault_and_design(plan: Plan) -> tuple[object, object]:
-    """As JSON has them, and with the settings that were added since, so that a stored plan equals a new one."""
+    """The two parts of a plan that are compared: its faults with their times, and its design.
+
+    They pass through JSON, and get the settings that later releases added, so that a stored plan equals a new one.
+    """
     plan = with_all_settings(plan)
-    parts = (plan.chaos, plan.duration_ns, plan.warm_up_ns), (plan.cluster, plan.parts, plan.workloads, plan.check)
-    fault, design = msgspec.json.decode(msgspec.json.encode(parts))
-    return fault, design
+    fault = (plan.chaos, plan.duration_ns, plan.warm_up_ns)
+    design = (plan.cluster, plan.parts, plan.workloads, plan.check)
+    plain_fault, plain_design = msgspec.json.decode(msgspec.json.encode((fault, design)))
+    return plain_fault, plain_design

@@ -1,6 +1,6 @@
 """The few recorded events that began and ended a run's worst harm."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -24,28 +24,54 @@ ENDS: dict[OutageKind, str] = {
 
 
 class Event(NamedTuple):
+    """A line in the story of a harm."""
+
     at_ms: float  # since the start of the run
     text: str
 
 
 def events_of(shown: Shown) -> list[Event]:
-    """In order of time. The run's folder must still exist. Raises StoreError."""
-    harm, (_, summary) = shown.harm, shown.seed.run
+    """The faults, the outage and the requests around a harm, in order of time.
+
+    The run's folder must still exist. Raises StoreError.
+    """
+    harm = shown.harm
+    _, summary = shown.seed.run
     run = open_run(Path(summary.dir))
     recording = recording_of(run)
-    begin_ms, end_ms = (harm.spans_ms[0][0], harm.spans_ms[-1][1]) if harm.spans_ms else (0, run.plan.duration_ns / 1e6)
-    faults = [one for one in (summary.effects.faults if summary.effects else ()) if one.injected_ns / 1e6 <= end_ms]
-    first = max((at for at, one in enumerate(faults) if one.injected_ns / 1e6 <= begin_ms), default=0)
-    events = [
-        event for fault in faults[first : first + MOST_FAULTS] for event in _of_fault(fault, recording.duration_ns)
-    ]
-    outages = [one for one in shown.seed.outages if one.spans_ms[0][0] <= end_ms and begin_ms <= one.spans_ms[-1][1]]
-    if outage := max(outages, key=lambda one: (one.cause == harm.cause, one.length_ms), default=None):
-        events += _of_outage(outage, recording)
+    begin_ms, end_ms = _extent_ms(harm) if harm.spans_ms else (0, run.plan.duration_ns / 1e6)
+    events: list[Event] = []
+    if summary.effects:
+        for fault in _faults_behind(summary.effects.faults, begin_ms, end_ms):
+            events += _of_fault(fault, recording.duration_ns)
+    outages = [outage for outage in shown.seed.outages if _overlaps(outage, begin_ms, end_ms)]
+    if outages:
+        # The outage that caused the harm explains it best, and otherwise the longest does.
+        closest = max(outages, key=lambda outage: (outage.cause == harm.cause, outage.length_ms))
+        events += _of_outage(closest, recording)
     events += _of_harm(harm)
     if harm.cause and harm.cause.kind == "silent_server":
         events += _of_silence(evidence_of(run.plan, recording, summary.metrics), end_ms)
-    return sorted(events, key=lambda one: one.at_ms)
+    return sorted(events, key=lambda event: event.at_ms)
+
+
+def _extent_ms(harm_or_outage: Harm | Outage) -> tuple[float, float]:
+    """The beginning of the first span, and the end of the last."""
+    begin_ms, _ = harm_or_outage.spans_ms[0]
+    _, end_ms = harm_or_outage.spans_ms[-1]
+    return begin_ms, end_ms
+
+
+def _overlaps(outage: Outage, begin_ms: float, end_ms: float) -> bool:
+    outage_begin_ms, outage_end_ms = _extent_ms(outage)
+    return outage_begin_ms <= end_ms and begin_ms <= outage_end_ms
+
+
+def _faults_behind(faults: Sequence[FaultEffect], begin_ms: float, end_ms: float) -> list[FaultEffect]:
+    """The last fault before a harm began, and the next ones until it ended; at most MOST_FAULTS."""
+    until_end = [fault for fault in faults if fault.injected_ns / 1e6 <= end_ms]
+    first = max((index for index, fault in enumerate(until_end) if fault.injected_ns / 1e6 <= begin_ms), default=0)
+    return until_end[first : first + MOST_FAULTS]
 
 
 def _of_fault(fault: FaultEffect, duration_ns: int) -> Iterator[Event]:
@@ -56,30 +82,47 @@ def _of_fault(fault: FaultEffect, duration_ns: int) -> Iterator[Event]:
 
 
 def _of_outage(outage: Outage, recording: Recording) -> Iterator[Event]:
-    begin_ms, end_ms = outage.spans_ms[0][0], outage.spans_ms[-1][1]
-    times = f", the first of {len(outage.spans_ms)} times" * (len(outage.spans_ms) > 1)
-    yield Event(begin_ms, cause_words.cause_text(outage.cause) + times)
-    if outage.lasts_to_end:
-        return
-    text = ENDS[outage.kind].format(f" of {outage.service}" * bool(outage.service))
+    """The beginning of an outage, and its end if the run saw it."""
+    begin_ms, end_ms = _extent_ms(outage)
+    text = cause_words.cause_text(outage.cause)
+    if len(outage.spans_ms) > 1:
+        text += f", the first of {len(outage.spans_ms)} times"
+    yield Event(begin_ms, text)
+    if not outage.lasts_to_end:
+        yield Event(end_ms, _end_text(outage, recording))
+
+
+def _end_text(outage: Outage, recording: Recording) -> str:
+    """What ended an outage: `n1 can write again`, `n2 leads`, `a server of db is up again`."""
     if outage.stalled_leaders:
-        text = f"{words.some(outage.stalled_leaders)} can write again"
-    elif outage.is_failover:
-        topology = recording.topology
-        servers = topology.services[outage.service] if outage.service else topology.servers
-        elected = beliefs(recording.events, round(end_ms * 1e6))
-        if new := [one.node for one in elected if one.node in servers and begin_ms < one.start_ns / 1e6 <= end_ms + 1]:
-            text = f"{topology.name(new[-1])} leads"
-    yield Event(end_ms, text)
+        return f"{words.some(outage.stalled_leaders)} can write again"
+    if outage.is_failover and (leader := _new_leader(outage, recording)):
+        return f"{leader} leads"
+    of_service = f" of {outage.service}" if outage.service else ""
+    return ENDS[outage.kind].format(of_service)
+
+
+def _new_leader(outage: Outage, recording: Recording) -> str:
+    """The name of the last server that was elected during an outage; empty if none was."""
+    begin_ms, end_ms = _extent_ms(outage)
+    topology = recording.topology
+    servers = topology.services[outage.service] if outage.service else topology.servers
+    name = ""
+    for belief in beliefs(recording.events, round(end_ms * 1e6)):
+        if belief.node in servers and begin_ms < belief.start_ns / 1e6 <= end_ms + 1:
+            name = topology.name(belief.node)
+    return name
 
 
 def _of_harm(harm: Harm) -> Iterator[Event]:
+    """The beginning and the end of a harm, if it has a time."""
     if not harm.spans_ms:
         return
-    (begin_ms, _), (_, end_ms) = harm.spans_ms[0], harm.spans_ms[-1]
+    begin_ms, end_ms = _extent_ms(harm)
     if harm.kind in GRAVE:
         what = f"the operations that fail {harm.check}" if harm.check else f"the {harm.item}s that are lost"
-        yield from (Event(begin_ms, f"{what} begin"), Event(end_ms, f"{what} end"))
+        yield Event(begin_ms, f"{what} begin")
+        yield Event(end_ms, f"{what} end")
         return
     what = "stale read" if harm.kind == "stale" else f"{harm.kind} request"
     yield Event(begin_ms, f"the first {what} is sent")  # it may be under way when the fault comes
@@ -87,11 +130,12 @@ def _of_harm(harm: Harm) -> Iterator[Event]:
 
 
 def _of_silence(evidence: Evidence, end_ms: float) -> Iterator[Event]:
+    """The last request up to `end_ms` that waited for a server which did not answer, if there is one."""
     facts, rows = evidence
-    silent = {code: cause for code, cause in enumerate(facts.causes) if cause and cause.kind == "silent_server"}
-    requests = zip(rows.due_ns.tolist(), rows.causes.tolist(), strict=True)
-    if waited := [
-        (due_ns / 1e6, silent[code]) for due_ns, code in requests if code in silent and due_ns / 1e6 <= end_ms
-    ]:
-        at_ms, cause = waited[-1]
-        yield Event(at_ms, f"the last request that waits for {words.some(cause.servers) or 'a silent server'} is sent")
+    silences = {code: cause for code, cause in enumerate(facts.causes) if cause and cause.kind == "silent_server"}
+    requests = list(zip(rows.due_ns.tolist(), rows.causes.tolist(), strict=True))
+    for due_ns, code in reversed(requests):
+        if code in silences and due_ns / 1e6 <= end_ms:
+            servers = words.some(silences[code].servers) or "a silent server"
+            yield Event(due_ns / 1e6, f"the last request that waits for {servers} is sent")
+            return

@@ -15,6 +15,8 @@ from splitbrain.experiments.run.batch import Batch, run_batch
 
 @dataclass
 class Reruns:
+    """Runs plans, and remembers how each ended."""
+
     store: Path  # the caller removes it
     jobs: int | None  # None: one for each core
     watch: Callable[[str], None]  # gets a line for each batch
@@ -22,6 +24,7 @@ class Reruns:
 
     def of(self, plans: Sequence[Plan], label: str) -> list[Run | Exception]:
         """For each plan its run, or the error that ended it. Raises KeyboardInterrupt."""
+        # These two fields only say where a plan came from, so plans that differ in them give the same run.
         keys = [encode(replace(plan, place=0, params={})) for plan in plans]
         new = {key: plan for key, plan in zip(keys, plans, strict=True) if key not in self._ended}
         if new:

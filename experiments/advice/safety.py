@@ -1,4 +1,7 @@
-"""Whether a change lost or doubled more, or failed more checks, by plain counts: a few seeds can't rule that out."""
+"""Finds what speaks against a change: more lost or doubled items, or more failed checks.
+
+It compares plain counts and makes no statistical test, since a few seeds can't show that such a rise is chance.
+"""
 
 from collections import Counter
 from collections.abc import Sequence
