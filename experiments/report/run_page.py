@@ -121,9 +121,7 @@ def _details(source: Source, gathered: PageData, results: Overview) -> Section:
     stored = source.stored
     return details_section(
         first_screen.figures(results, users_alone(*_column(stored), users_of(source))),
-        collapsed(
-            "faults", "Faults", setup_view.faults_section(gathered.injections, stored, recording=source.recording)
-        ),
+        collapsed("faults", "Faults", setup_view.faults_section(gathered.injections, stored)),
         collapsed("regions", "Regions", regions.section(stored.plan)),
         collapsed("plan", "Plan", _what_ran(stored), setup_view.plan_section(stored)),
         collapsed("machine", "Machine", setup_view.machine_section(stored)),

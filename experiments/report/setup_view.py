@@ -14,7 +14,6 @@ from splitbrain.experiments.overview.formatting import at, duration, plain, reco
 from splitbrain.experiments.plan import Step, encode, timeline
 from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plan.parameters import parameters_of
-from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import FaultImpact
 from splitbrain.experiments.report.markup import Child, Markup, h, with_code
@@ -29,13 +28,10 @@ FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
 WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
-def faults_section(
-    rows: list[FaultImpact], stored: StoredRun, skipped: object = None, *, recording: Recording | None = None
-) -> Markup:
+def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: object = None) -> Markup:
     """The section on faults: what each one did, which were not injected, and the schedule's limits.
 
-    Programs of the first releases pass `skipped`. `recording` is read only if the summary has no records of the steps;
-    by default it is the stored one.
+    Programs of the first releases pass `skipped`.
     """
     parts: list[Child] = [h("h2", "Faults")]
     if not rows:
@@ -48,18 +44,18 @@ def faults_section(
             parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
-    notes = notes_on(_steps(stored, rows, recording))
+    notes = notes_on(_steps(stored, rows))
     parts += [h("p", short_lists(note), cls="note") for note in notes[:FAULTS_SHOWN]]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
 
 
-def _steps(stored: StoredRun, rows: list[FaultImpact], recording: Recording | None) -> tuple[StepRecord, ...]:
+def _steps(stored: StoredRun, rows: list[FaultImpact]) -> tuple[StepRecord, ...]:
     """What became of each step. It is computed only for a run without a summary, or of a release that stored none."""
     effects = stored.summary.effects if stored.summary else None
     if effects and effects.steps is not None:
         return effects.steps
-    return step_records(stored.plan, recording or recording_of(stored), [row.hit for row in rows])
+    return step_records(stored.plan, recording_of(stored), [row.hit for row in rows])
 
 
 def _faults(rows: list[FaultImpact]) -> Markup:
