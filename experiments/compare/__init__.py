@@ -14,7 +14,8 @@ The sides
 
 The tests
     builder.py        the entry point: sides -> Comparison (comparison.py), with a part for each point (parts.py)
-    rows.py           classifies each metric (shown_metrics.py: which; verdicts.py: each checker and expectation)
+    rows.py           compares each metric (shown_metrics.py: which; classification.py: better, worse or neither)
+    verdicts.py       compares each checker and expectation
     estimate.py       a change with its interval, from one value for each seed (seeds.py, student.py, unconfirmed.py)
     user_tests.py     tests the tables of users: cells.py in periods.py, by marks.py and noise.py, into sections.py
     user_changes.py   the results of those tests, as data

@@ -5,9 +5,7 @@ from math import isfinite, log1p
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.classification import LEAST_SHARE as LEAST_SHARE  # a release had it here
 from splitbrain.experiments.compare.classification import MeasuredMetric, classified_rows, joined_notes
-from splitbrain.experiments.compare.classification import least_text as least_text  # a release had it here
 from splitbrain.experiments.compare.comparison import CHANGES, ORDER, MetricRow
 from splitbrain.experiments.compare.estimate import (
     ALPHA,
@@ -34,7 +32,6 @@ OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
 OF_GROUPS = ("availability", "uptime", "throughput_ops_s", "longest_outage_ms", "latency_p50_ms", "latency_p99_ms")
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 MOVES_MEDIAN = 0.05  # the least difference in the share answered that can explain a change of p50
-NO_METRIC = metric_definition("")  # a release had it
 
 
 def metric_rows(

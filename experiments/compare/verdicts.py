@@ -17,7 +17,7 @@ import msgspec
 from splitbrain.experiments.compare.comparison import JudgedRow, JudgedWord, Valid
 from splitbrain.experiments.compare.estimate import ALPHA
 from splitbrain.experiments.compare.one_sided import differ_in_design
-from splitbrain.experiments.compare.sides import Matched, match
+from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.store import StoredRun
 
 JUDGED_ORDER: tuple[JudgedWord, ...] = ("worse", "better", "unknown", "same", "not comparable")
@@ -36,11 +36,6 @@ def matched_rows(matched: Mapping[str, Matched], *, other_tests: int = 0) -> Ite
     tests = other_tests + sum(row.p is not None for row in rows)
     rows = [_corrected(row, tests) for row in rows]
     return iter(sorted(rows, key=lambda row: (JUDGED_ORDER.index(row.word), row.kind, row.of)))
-
-
-def judged_rows(a: Sequence[StoredRun], others: Mapping[str, Sequence[StoredRun]]) -> tuple[JudgedRow, ...]:
-    """`matched_rows` for sides that are not matched yet."""
-    return tuple(matched_rows({letter: match(a, runs) for letter, runs in others.items()}))
 
 
 def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:

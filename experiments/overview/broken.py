@@ -66,11 +66,6 @@ def all_broken(judged: Summary | Judged) -> list[Broken]:
     return failures if is_explained else [*failures, *tolerated_unknowns]
 
 
-def what_broke(judged: Summary | Judged) -> str:
-    """The checks and expectations that did not pass, with their reasons. Empty if all passed."""
-    return "; ".join(failure.text for failure in all_broken(judged))
-
-
 def broken_lines(summaries: Sequence[Summary]) -> list[str]:
     """What failed in runs of one variant: a line for each check and expectation, with a count and the first reason.
 

@@ -9,8 +9,10 @@ from splitbrain.experiments.compare.shift import PER_MILLE, percentiles_ms
 from splitbrain.experiments.compare.sides import by_point
 from splitbrain.experiments.exporters.grafana.panels import BUCKET_SERIES
 from splitbrain.experiments.exporters.grafana.promql import WINDOW
+from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.overview.broken import all_broken
 from splitbrain.experiments.overview.claim_words import measured_text
 from splitbrain.experiments.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.report import bundle, changes, side_sections, verdicts
@@ -19,7 +21,7 @@ from splitbrain.experiments.report.comparison_page import Drawn, sides_of_group,
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.page import Page, details_section
 from splitbrain.experiments.report.users_view import users_compared
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store import StoredRun, Summary
 from splitbrain.experiments.store.lost import lost_runs
 
 BUCKETS = f"{BUCKET_SERIES}{WINDOW}"
@@ -82,3 +84,8 @@ def latency_curves(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
 def strip_of(runs: Sequence[StoredRun], metric: str) -> Markup:
     """A metric's values, a row for each variant."""
     return side_sections.distribution(by_point(runs), metric)
+
+
+def what_broke(judged: Summary | Judged) -> str:
+    """The checks and expectations that did not pass, with their reasons. Empty if all passed."""
+    return "; ".join(failure.text for failure in all_broken(judged))

@@ -1,0 +1,18 @@
+"""Names that earlier releases offered and the comparisons no longer use."""
+
+from collections.abc import Mapping, Sequence
+
+from splitbrain.experiments.compare.comparison import CHANGES, JudgedRow
+from splitbrain.experiments.compare.sides import match
+from splitbrain.experiments.compare.verdicts import matched_rows
+from splitbrain.experiments.compare.words import SMALL
+from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.store import StoredRun
+
+NAMED = (*CHANGES, SMALL)
+NO_METRIC = metric_definition("")
+
+
+def judged_rows(a: Sequence[StoredRun], others: Mapping[str, Sequence[StoredRun]]) -> tuple[JudgedRow, ...]:
+    """`matched_rows` for sides that are not matched yet."""
+    return tuple(matched_rows({letter: match(a, runs) for letter, runs in others.items()}))
