@@ -1,6 +1,6 @@
 """Who a run's faults harmed, how, for how long, and why. `experiments/store/harms.py` has the stored types.
 
-Start with impact.py, and then periods.py, which calls stages 2 to 5 in order.
+Start with impact.py, and then periods.py, which searches, attributes, joins and measures (stages 2 to 5).
 
 Terms:
   users      groups of clients. A group is one region, workload and function, such as the writers in `eu`.
@@ -66,7 +66,7 @@ Showing them:
   statements.py     what a cell says, in the words of phrases.py and cause_words.py (parts: words.py, user_names.py)
 
 7. Build the table.
-  table.py          a row for each failure, and a column for each design (rows.py: the rows of scenarios)
+  table.py          a row for each failure, and a column for each design
   matching.py       which steps of several runs share a row (step_titles.py: its title)
   answer.py         a design's worst cell (`experiments/compare` judges designs)
 

@@ -2,7 +2,7 @@
 
 A *fragment* is some users and a time in which they were harmed. A row's *turn* lasts from its step until the next step.
 A fragment belongs to the row in whose turn users first felt it, unless one of these rules gives it to another row.
-The first rule that applies decides.
+They are tried in order, except that 2 and 3 are tried together for each row, the latest row first.
 
 1. It *goes on*: its users had the same kind of harm in that row, the harm was not over, and it is no worse now.
 2. It *strikes again*: that row's fault harms only now and then, as a lossy link does, and is still in force.

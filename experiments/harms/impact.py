@@ -4,7 +4,7 @@ That baseline is the design's *calm run*, which has no faults, or else the run's
 Each measured request is in one of three periods, whose harms are kept apart:
 
 - *start*: it waited for the cluster's first answer, as during the first election.
-- *usual*: it ended before the first fault. If there is a calm run, that run's harms are the usual ones instead.
+- *usual*: it ended before the first fault, and there is no calm run. If there is one, its harms are the usual ones.
 - *disturbed*: any other. What is worse here than in the baseline is blamed on the faults.
 """
 

@@ -13,7 +13,7 @@ NOT_FOUND = 404
 
 
 def first_replies(plan: Plan, run: Recording) -> Iterator[FirstReply]:
-    """The first HTTP reply with each status that each client got in a run, in order of time."""
+    """Each client's first HTTP reply with each status to each function, in order of time."""
     for seen in of_kinds(run.events, HttpReplied):
         event = seen.event
         assert isinstance(event, HttpReplied)

@@ -145,7 +145,10 @@ def stored_evidence(folder: Path) -> Evidence | None:
 
 @lru_cache(maxsize=512)
 def _evidence_from_record(folder: Path, _changed_ns: int) -> bytes | None:
-    """The compressed evidence of a run that stored none. It is cached, since a view needs it several times."""
+    """The compressed evidence of a run that stored none. Views need it often, so it is cached.
+
+    `_changed_ns` is only a part of the cache's key: a folder that has changed is read again.
+    """
     from splitbrain.experiments.store.derived import remembered
 
     return remembered([folder], "evidence", bytes | None, partial(_packed_record, folder))

@@ -49,7 +49,8 @@ class Significance:
             return [
                 stretch for stretch in beyond_chance if stretch.evidence >= BEYOND_BURSTS * self._usual_burst(users)
             ]
-        # Any recovery ends a stretch of failures. Other harms, and a closed loop's requests, come in bursts by nature.
+        # A clear recovery ends a stretch of failures, however short it is. Other harms, and a closed loop's requests,
+        # come in bursts by nature.
         ends_at_any_gap = self._criterion.slot == "failed" and not self._facts.is_closed(users)
         return stretches(series, least_evidence=0, least_gap_ns=0 if ends_at_any_gap else GAP_NS)
 
