@@ -1,11 +1,13 @@
 """Plans and findings keep the defaults that they were made with, and other files get the current ones."""
 
+import inspect
 import json
 import re
 import shutil
 import subprocess
 import sys
 from hashlib import blake2b
+from importlib import import_module
 
 import msgspec
 import pytest
@@ -84,6 +86,32 @@ def test_each_changed_default_is_recorded():
         *(CLEARS_LIMITS, SKIPS_UNUSED, HITS_BUSIEST, RESENDS),
     }
     assert unrecorded(now | {"chaos.schedule:Step.repeat": "2"}) == {"chaos.schedule:Step.repeat"}
+
+
+def is_declared(setting):
+    """Whether a row names a member or parameter of a class, or a behaviour's constant, by its current module."""
+    module_name, _, path = setting.partition(":")
+    name, _, member = path.partition(".")
+    module = import_module(f"splitbrain.{module_name}")
+    declared = getattr(module, name, None)
+    if declared is None or module.__name__ != f"splitbrain.{module_name}":
+        return False
+    if not member:
+        return declared == setting
+    members = {*vars(declared), *inspect.get_annotations(declared), *inspect.signature(declared.__init__).parameters}
+    return declared.__module__ == module.__name__ and member in members
+
+
+def test_each_row_names_a_setting():
+    """A row that names none would match nothing, and old plans would silently get the new default."""
+    assert [change.setting for change in CHANGES if not is_declared(change.setting)] == []
+
+
+def test_a_misspelled_or_moved_setting_is_noticed():
+    assert is_declared("cluster.models.disk:Disk.__init__")
+    assert not is_declared("cluster.disk:Disk.__init__")
+    assert not is_declared("actors.workload:Workload.timeout")
+    assert not is_declared("actors.workload:TIMEOUT")
 
 
 # A later version: this one with other values, and with new settings that switch new behaviours on.

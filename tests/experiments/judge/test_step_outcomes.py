@@ -2,6 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
+from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.experiments.overview.stored import with_users
@@ -132,3 +133,15 @@ def test_the_remedy_names_a_duration_that_the_scenario_obeys(tmp_path, scenario)
 
     (step,) = untested({})
     assert untested({step.remedy.split()[-1]: "6s"}) == []
+
+
+@pytest.mark.parametrize("has_summary", [True, False])
+def test_the_page_does_not_call_a_disk_fault_that_hit_untested(tmp_path, has_summary):
+    run = stored(tmp_path, [{"at": "1s", "slow_fsync": {"nodes": "all", "time": "50ms"}, "for": "1s"}])
+    assert run.summary.untested_steps == ()
+    if not has_summary:
+        (run.path / "summary.json").unlink()
+    said = command("report", run.path, "--out", tmp_path / "page.html")
+    page = (tmp_path / "page.html").read_text()
+    assert "slow_fsync" in page, said.err
+    assert "made no sync call" not in page
