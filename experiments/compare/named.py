@@ -230,7 +230,7 @@ def _split_by_design(runs: Sequence[StoredRun], baseline: str | None) -> tuple[l
     """The sides among the runs of one name, and `baseline` under the name of its side if it means one of them."""
     points = by_point(runs)
     if not points or _has_side(points, baseline):
-        return points, baseline  # the baseline names a single scenario, so each scenario is a side
+        return points, baseline  # it names one variant, matrix point or scenario, so each of those is a side
     designs = by_design(runs)
     if baseline is not None and len(designs) > 1 and not _has_side(designs, baseline):
         index = _index_by_name(designs, baseline)

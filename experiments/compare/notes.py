@@ -49,7 +49,10 @@ def notes_on_means(parts: Iterable[Mapping[str, Matched]]) -> Iterator[str]:
 
 
 def _differ_in_times(runs: Sequence[StoredRun], *, by_scenario: bool) -> bool:
-    """Whether runs that are compared differ in duration or warm-up. Runs of different scenarios never are compared."""
+    """Whether runs that are compared differ in duration or warm-up.
+
+    With `by_scenario`, only runs of the same scenario are compared.
+    """
     times_by_scenario: dict[str, set[tuple[int, int]]] = {}
     for run in runs:
         scenario = run.plan.scenario.name if run.plan.scenario and by_scenario else ""

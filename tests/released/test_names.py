@@ -41,6 +41,25 @@ def test_the_list_for_a_later_release_has_the_public_names_and_no_others(tmp_pat
     assert missing.split()[1:] == [f"{MODULES[-1]}:Gone"]
 
 
+def test_each_module_of_a_moved_package_is_the_same_object_under_its_old_path(tmp_path):
+    code = """
+from importlib import import_module
+from pkgutil import walk_packages
+from splitbrain.moved_names import MOVED, REUSED
+
+for old, now in MOVED.items():
+    module = import_module(f"splitbrain.{now}")
+    assert import_module(f"splitbrain.{old}") is module, old
+    for inner in walk_packages(getattr(module, "__path__", []), f"splitbrain.{now}."):
+        old_inner = inner.name.replace(f"splitbrain.{now}", old, 1)
+        if old_inner not in MOVED and not inner.name.endswith(".fork_client"):  # which is a script
+            assert import_module(f"splitbrain.{old_inner}") is import_module(inner.name), old_inner
+for old, now in REUSED.items():
+    assert import_module(old).__name__ == f"splitbrain.{now}", old
+"""
+    subprocess.run([sys.executable, "-c", code], cwd=tmp_path, check=True)
+
+
 def test_an_old_name_in_a_class_follows_the_current_one():
     class Emptied(Database):
         events = ()

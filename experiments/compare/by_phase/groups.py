@@ -111,7 +111,7 @@ class _Family:
         self.groups = groups
         self.matched = matched
         self.by_seed = by_seed
-        self.tables = tables  # the number of sides that are tested against the baseline
+        self.tables = tables  # the number of pairs that are tested: one for each side at each point
         self.noise: dict[str, Noise] = {}
         for metric in {group.metric for group in groups}:
             levels = [group.levels for group in groups if group.metric == metric]

@@ -2,12 +2,14 @@
 
 import pytest
 from msgspec.structs import replace
-from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.experiments.overview.stored import with_users
+from splitbrain.experiments.report.commands import run_commands
+from splitbrain.experiments.report.run_page import run_page
 from splitbrain.experiments.spec.file_model import fields_of
 from splitbrain.experiments.spec.schedule import SteadyFile
+from splitbrain.experiments.store.source import opened
 
 FILE = {
     "name": "steps",
@@ -135,13 +137,13 @@ def test_the_remedy_names_a_duration_that_the_scenario_obeys(tmp_path, scenario)
     assert untested({step.remedy.split()[-1]: "6s"}) == []
 
 
-@pytest.mark.parametrize("has_summary", [True, False])
-def test_the_page_does_not_call_a_disk_fault_that_hit_untested(tmp_path, has_summary):
+@pytest.mark.parametrize("has_records", [True, False])
+def test_the_page_does_not_call_a_disk_fault_that_hit_untested(tmp_path, has_records):
     run = stored(tmp_path, [{"at": "1s", "slow_fsync": {"nodes": "all", "time": "50ms"}, "for": "1s"}])
     assert run.summary.untested_steps == ()
-    if not has_summary:
-        (run.path / "summary.json").unlink()
-    said = command("report", run.path, "--out", tmp_path / "page.html")
-    page = (tmp_path / "page.html").read_text()
-    assert "slow_fsync" in page, said.err
+    if not has_records:  # as in the runs of the first releases
+        run = replace(run, summary=replace(run.summary, effects=None))
+    with opened(run) as source:
+        page = run_page(source, run_commands(source)).html()
+    assert "slow_fsync" in page
     assert "made no sync call" not in page
