@@ -163,6 +163,6 @@ DYNAMO_FACTS: dict[str, Fact] = {
     "wall-clock-decides": Fact("acknowledged writes are kept", JEPSEN, 37),
     "counters-reused": Fact("acknowledged writes are kept", "actor epochs of Riak, 2.1", 38),
     "tree-misses-deletes": Fact("replicas converge", f"{DYNAMO_PAPER}, §4.7", 42),
-    "operations-numbered-anew": Fact("reads show what was written", "this store, until it was noticed"),
+    "operations-numbered-anew": Fact("reads show what was written", "a bug fixed in splitbrain"),
     "forgets-puts": Fact("deletes are final", BIRRELL),
 }

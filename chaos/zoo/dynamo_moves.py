@@ -149,7 +149,7 @@ MOVES: dict[str, type[Actor]] = {
     "doubts-the-heir": DoubtsTheHeir,
 }
 
-NOTICED = "this store, until it was noticed"
+NOTICED = "a bug fixed in splitbrain"
 
 MOVES_FACTS: dict[str, Fact] = {
     "keeps-lost-partitions": Fact("deletes are final", NOTICED),
@@ -162,7 +162,7 @@ MOVES_FACTS: dict[str, Fact] = {
     "one-source-will-do": Fact("reads see acknowledged writes", NOTICED),
     "hints-by-passing-ring": Fact("acknowledged writes are kept", NOTICED),
     "misses-join-of-the-dead": Fact("deletes are final", NOTICED),
-    "misses-step-back": Fact("deletes are final", "this store, until a hunt found it"),
+    "misses-step-back": Fact("deletes are final", "a bug fixed in splitbrain, found by a hunt"),
     "drops-only-what-it-owned": Fact("deletes are final", NOTICED),
     "keeps-late-hints": Fact("acknowledged writes are kept", NOTICED),
     "forgets-absence": Fact("deletes are final", NOTICED),

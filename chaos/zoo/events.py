@@ -170,7 +170,7 @@ EVENT_STORE_FACTS = {
     "snapshot-of-refusal": Fact(BALANCE, KNOWN, hunted=False),
     "hasty-about-past": Fact(BALANCE, "Ongaro, 2014, section 6.4", hunted=False),
 }
-LEDGER_FACTS = {"refuses-alone": Fact(BALANCE, "this ledger, until it was noticed", hunted=False)}
+LEDGER_FACTS = {"refuses-alone": Fact(BALANCE, "a bug fixed in splitbrain", hunted=False)}
 BALANCES_FACTS = {
     "position-first": Fact(BALANCE, KNOWN, hunted=False),
     "position-late": Fact(BALANCE, KNOWN, hunted=False),

@@ -234,7 +234,7 @@ BROKER: dict[str, type[Actor]] = {
 }
 
 SEQUENCE, EFFECT = "one sequence for each partition", "one effect for each message"
-SPLITBRAIN = "this log, until it was noticed"
+SPLITBRAIN = "a bug fixed in splitbrain"
 
 # `hunt-broker` finds the hunted mutants; `hunt-worker` finds those that need transactions, within hundreds of runs.
 BROKER_FACTS = {
@@ -256,7 +256,7 @@ BROKER_FACTS = {
 }
 
 SENDER: dict[str, type[Actor]] = {"passes-refusal-on": PassesRefusalOn}
-SENDER_FACTS = {"passes-refusal-on": Fact(EFFECT, "this log, until a hunt found it", hunted=False)}
+SENDER_FACTS = {"passes-refusal-on": Fact(EFFECT, "a bug fixed in splitbrain, found by a hunt", hunted=False)}
 
 LOG_CLIENT: dict[str, type[Actor]] = {"forgets-requests": ForgetsRequests}
 LOG_CLIENT_FACTS = {"forgets-requests": Fact(SEQUENCE, SPLITBRAIN, hunted=False)}

@@ -193,7 +193,7 @@ MULTI_RAFT: dict[str, type[Actor]] = {
 }
 
 KNOWN = "general knowledge"
-SPLITBRAIN = "splitbrain's own groups, 2026"
+SPLITBRAIN = "a bug fixed in splitbrain"
 COCKROACH = "CockroachDB's design document and its notes on splits and replica ids"
 
 MULTI_RAFT_FACTS: dict[str, Fact] = {

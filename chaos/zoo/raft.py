@@ -80,7 +80,7 @@ THESIS = "Ongaro, Consensus: bridging theory and practice, 2014"
 SANDTABLE = "among the bugs of other implementations that SandTable collected, EuroSys 2024"
 MEMBERSHIP_2026 = "a membership bug fixed in a production Raft, 2026"
 KNOWN = "general knowledge"
-SPLITBRAIN = "splitbrain's own Raft, 2026"
+SPLITBRAIN = "a bug fixed in splitbrain"
 
 RAFT_FACTS: dict[str, Fact] = {
     "commit-without-majority": Fact("leader completeness", KNOWN),

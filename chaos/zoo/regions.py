@@ -94,7 +94,7 @@ TYPED_REPLICA: dict[str, type[Actor]] = {"counts-anew": CountsAnew, "copies-anyw
 KEPT, BACK = "changes of several regions are kept", "a region is back when it has caught up"
 SHAPIRO = "Shapiro and others, Conflict-free replicated data types, 2011"
 
-BROWSER_FACTS = {"refuses-without-address": Fact(KEPT, "this store, until it was noticed", hunted=False)}
+BROWSER_FACTS = {"refuses-without-address": Fact(KEPT, "a bug fixed in splitbrain", hunted=False)}
 CARTS_FACTS = {
     "merge-doubles": Fact(KEPT, SHAPIRO, hunted=False),
     "remove-forgets-adds": Fact(KEPT, SHAPIRO),
@@ -103,5 +103,5 @@ CARTS_FACTS = {
 }
 TYPED_REPLICA_FACTS = {
     "counts-anew": Fact(KEPT, "Riak's vnode epochs", hunted=False),
-    "copies-anywhere": Fact(KEPT, "this store, until it was noticed", hunted=False),
+    "copies-anywhere": Fact(KEPT, "a bug fixed in splitbrain", hunted=False),
 }

@@ -33,7 +33,7 @@ BULLY: dict[str, type[Actor]] = {"rounds-shared": RoundsShared, "rounds-forgotte
 GOSSIP: dict[str, type[Actor]] = {"versions-reused": VersionsReused}
 
 BULLY_FACTS = {
-    "rounds-shared": Fact("one leader a round", "this election, until it was noticed"),
+    "rounds-shared": Fact("one leader a round", "a bug fixed in splitbrain"),
     "rounds-forgotten": Fact("one leader a round", "general knowledge"),
 }
 GOSSIP_FACTS = {"versions-reused": Fact("everybody hears the latest", "general knowledge")}

@@ -107,7 +107,7 @@ MONITOR: dict[str, type[Actor]] = {
 }
 
 LINEAR = "linearizability"
-SPLITBRAIN = "these standbys, until it was noticed"
+SPLITBRAIN = "a bug fixed in splitbrain"
 
 # `hunt-standbys` finds the hunted mutants within tens of runs.
 LOG_SHIPPING_FACTS = {
