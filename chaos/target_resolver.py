@@ -34,6 +34,7 @@ from splitbrain.chaos.targets import (
     split_service,
 )
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.journal import NO_MATCH
 from splitbrain.cluster.topology import Topology
 
 if TYPE_CHECKING:
@@ -92,8 +93,8 @@ class TargetResolver(msgspec.Struct, frozen=True):
 def _no_target(word: str, view: ClusterView) -> NotInjected:
     """Why a word selects no node. It is no error if only another service has a leader: earlier defaults hit that."""
     if word in LEADER_WORDS and view.leader is not None:
-        return NotInjected(f"{word} of {view.roles.topology.focus}: nobody is that now")
-    return NobodyToHit(f"{word}: nobody is that now")
+        return NotInjected(f"{word} of {view.roles.topology.focus}{NO_MATCH}")
+    return NobodyToHit(f"{word}{NO_MATCH}")
 
 
 def resolve(words: tuple[str, ...], aim: TargetResolver) -> tuple[NodeId, ...]:

@@ -34,7 +34,7 @@ FAIL_ON = ("worse", "change")
 @click.option("--full", is_flag=True, help="Add all users and faults, intervals, percentiles, and all that differs.")
 @metric_option
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
-@click.option("--labels", is_flag=True, help="Show all metrics by region and function too.")
+@click.option("--labels", is_flag=True, help="Show all metrics by region and operation too.")
 @click.option("--pool", is_flag=True, help="Compare the means over variants and matrix points, instead of each.")
 @click.option(
     "--fail-on",

@@ -22,7 +22,7 @@ MOST_SIDE_BY_SIDE = 2  # designs
 NO_ENDING = Ending()
 WIDEST = 120  # columns
 RAW_METRICS = (
-    "Metrics have their own definitions (`splitbrain explain NAME`), and may differ from the harms above: "
+    "Metrics have their own definitions (`splitbrain explain NAME`), and may differ from the table above: "
     "a refusal counts as answered, and a latency leaves out the unanswered."
 )
 

@@ -121,7 +121,7 @@ def _commands(done: Sequence[Finished], group: str, total: int, width: int) -> I
         return
     first = min(done, key=lambda run: run.summary.ok)
     if total == 1 and first.summary.digest:
-        yield f"digest: {first.summary.digest[:16]}"
+        yield f"digest: {first.summary.digest[:16]} (a hash of all events; equal for identical runs)"
     if not first.summary.ok:
         yield replay_of(first.path, fabric=first.plan.fabric, repeats=known_to_repeat(first.plan))
     yield from more_and_page(shlex.quote(group or first.summary.run) + store_option_of(first.path.parent), width)

@@ -26,7 +26,7 @@ from splitbrain.experiments.survival.calm_runs import measured_in_group
 
 @click.command
 @click.argument("run", metavar="[RUN|GROUP]", required=False)
-@click.option("--labels", is_flag=True, help="Show all metrics, also by region and function.")
+@click.option("--labels", is_flag=True, help="Show all metrics, also by region and operation.")
 @click.option("--variant", multiple=True, help="Show only this variant's runs; with --scenario, its cell.")
 @click.option(
     "--scenario", multiple=True, metavar="NAME[@PLACE]", help="Show this cell and its run; default: at its worst place."

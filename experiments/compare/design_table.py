@@ -108,7 +108,7 @@ def _legend(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence
     if any(value.is_best for column in columns for value in column.values):
         phrases.append(f"{BEST} best")
     if any(column.has_excluded for column in columns):
-        phrases.append("a side that answers fewer requests wins no latency")
+        phrases.append("a latency can't be best if fewer requests were answered")
     if any(row.has_failures for row in rows):
         phrases.append("each value is that of the worst failure, unless its title names another")
     if any(row.seeds > 1 for row in rows):

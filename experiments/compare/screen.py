@@ -36,16 +36,16 @@ def _differences(comparison: Comparison) -> str:
     differences = [difference for difference in comparison.differs if difference.path not in NO_SETTINGS]
     if not differences:
         if files := _edited_files(comparison):
-            return f"the sides differ in {words.listed(files)}"
+            return f"the runs differ in {words.listed(files)}"
         differences = list(comparison.differs)
     if not differences:
         return "nothing differs"
     if len(differences) == 1:
-        return f"the sides differ in {_path_with_values(differences[0], comparison.sides)}"
+        return f"the runs differ in {_path_with_values(differences[0], comparison.sides)}"
     paths = [difference.path for difference in differences]
     if len(paths) > MOST_SETTINGS:
         paths = [path.partition(".")[0] for path in paths]
-    return f"the sides differ in {words.listed(list(dict.fromkeys(paths)))}"
+    return f"the runs differ in {words.listed(list(dict.fromkeys(paths)))}"
 
 
 def _path_with_values(difference: Difference, sides: Sequence[Side]) -> str:

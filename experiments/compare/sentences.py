@@ -1,10 +1,11 @@
 """Puts verdicts into a few fixed forms of sentence.
 
-For example: `new is a trade against old: it answers reads in 1.4 ms, not 360 ms; but it loses 7 writes, not 0.` Each
-clause states one finding, with the side's value and then the baseline's. Screens show the sentence only if there are
+For example: `new is a trade-off against old: it answers reads in 1.4 ms, not 360 ms; but it loses 7 writes, not 0.`
+Each clause states one finding, with the side's value and the baseline's. Screens show the sentence only if there are
 two sides. With more they show a table, and the sentences are only in the JSON.
 """
 
+import re
 from collections.abc import Iterator, Sequence
 from math import inf
 
@@ -25,6 +26,7 @@ from splitbrain.experiments.compare.outcome import SideVerdict
 from splitbrain.experiments.compare.words import listed
 
 NO_VALUE = "-"
+PLAIN_NUMBER = re.compile(r"[\d,.]+")
 MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it
 MOST_DETAILED = 2  # with more sides than this besides the baseline, each gets only one clause each way
 MOST_SIDES = 4  # with more differing sides than this, those with the same outcome share a sentence
@@ -44,6 +46,7 @@ FORMS = {
 }
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
 COUNT_FORM = "has {b} {title}, not {a}"
+NUMBER_FORM = "changes {title} from {a} to {b} {for_users}"  # for a value without a unit
 OTHER_FORM = "has {title} of {b} {for_users}, not {a}"
 
 # The measures of one subject, the most familiar first. They tend to move together, so a sentence quotes only one.
@@ -53,7 +56,7 @@ SPEED = (MEDIAN, THROUGHPUT, TAIL)
 # The words for an outcome: as the heading of a list of sides, and as the claim about one side.
 HEADINGS = {
     "better": "Better than",
-    "trade": "A trade against",
+    "trade": "A trade-off against",
     "worse": "Worse than",
     "different": "Different from",
     "undecided": "Perhaps different from",
@@ -61,7 +64,7 @@ HEADINGS = {
 CLAIMS = {
     "better": "is better than",
     "worse": "is worse than",
-    "trade": "is a trade against",
+    "trade": "is a trade-off against",
     "different": "differs from",
     "undecided": "may differ from",
 }
@@ -253,4 +256,8 @@ def _form(finding: Finding, letter: str) -> str:
         return WITHOUT_FIGURES
     if finding.measure and inf not in finding.values:  # an infinite latency reads `no answer`, which fits none of FORMS
         return FORMS[finding.measure]
-    return COUNT_FORM if finding.is_of_safety else OTHER_FORM
+    if finding.is_of_safety:
+        return COUNT_FORM
+    if PLAIN_NUMBER.fullmatch(finding.texts.get(letter, NO_VALUE)):
+        return NUMBER_FORM
+    return OTHER_FORM

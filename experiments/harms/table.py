@@ -173,7 +173,7 @@ def plain_row(title: str, texts: Iterable[str]) -> HarmRow:
 
 
 def untested_count(*tables: HarmTable) -> str:
-    """What a headline adds, such as `, 2 cells not tested`; empty if all were.
+    """What a headline adds, such as `, 2 cases not tested`; empty if all were.
 
     Cells of the same runs count once, since the rows into which a schedule is split depend on the other columns.
     """
@@ -185,7 +185,7 @@ def untested_count(*tables: HarmTable) -> str:
                     untested_run_ids.add(frozenset(seed.summary.run for seed in cell.result.seeds))
     if not untested_run_ids:
         return ""
-    return f", {counted(len(untested_run_ids), 'cell')} {NOT_TESTED}"
+    return f", {counted(len(untested_run_ids), 'case')} {NOT_TESTED}"
 
 
 def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why_not: str = "") -> HarmCell:
@@ -196,7 +196,9 @@ def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why
         why_not: the reason for which there is no result, unless the design only lacks the place.
     """
     if result is None:
-        not_run = Statement("not run", "fine", note=why_not or "this design has no such place", caption="not run")
+        not_run = Statement(
+            "not run", "fine", note=why_not or "this design has no such server, link or region", caption="not run"
+        )
         return HarmCell(None, (not_run,))
     statements = statements_of(result, is_whole=is_whole)
     if _lacks_word_on_users(result, statements) and (opening := _instead_of_harm(result, usual)):

@@ -71,10 +71,10 @@ def length_text(length_ms: float) -> str:
 
 
 def lengths_text(times: Harm | Outage) -> str:
-    """How long a harm or an outage lasted: `for 2 s`, or `in 3 bursts, 4.8 s together, to the end`."""
+    """How long a harm or an outage lasted: `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
     length = length_text(times.length_ms or 0)
     burst_count = len(times.spans_ms)
-    text = f"in {burst_count:,} bursts, {length} together" if burst_count > 1 else f"for {length}"
+    text = f"in {burst_count:,} bursts, {length} in all" if burst_count > 1 else f"for {length}"
     if times.lasts_to_end:
         text += ", to the end"
     return text
@@ -196,7 +196,7 @@ def untested_note(steps: Sequence[StepRecord]) -> str:
 def usual_wait_texts(impact: Impact) -> list[str]:
     """The median latencies without faults, from the fastest region to the slowest: `answers in 2 to 180 ms`.
 
-    If a few kinds of requests differ much, each gets its own text: `reads 2 ms`, `writes 70 to 180 ms`.
+    If a few kinds of requests differ much, each gets its own text: `reads in 2 ms`, `writes in 70 to 180 ms`.
     """
     waits_ms_by_name = _usual_waits_ms_by_name(impact)
     if not waits_ms_by_name:
@@ -205,7 +205,7 @@ def usual_wait_texts(impact: Impact) -> list[str]:
     slowest_ms = [max(waits_ms) for waits_ms in waits_ms_by_name.values()]
     kinds_differ = _are_apart(fastest_ms) or _are_apart(slowest_ms)
     if kinds_differ and len(waits_ms_by_name) <= MOST_NAMED:
-        return [f"{name} {range_text(waits_ms)}" for name, waits_ms in waits_ms_by_name.items()]
+        return [f"{name} in {range_text(waits_ms)}" for name, waits_ms in waits_ms_by_name.items()]
     return [f"answers in {range_text(fastest_ms + slowest_ms)}"]
 
 

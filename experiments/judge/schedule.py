@@ -27,7 +27,7 @@ def schedule_verdict(
     violations = [
         Violation(
             property="faults are injected",
-            text=f"{step.fault} at {step.planned_ns / 1e9:.3g} s hit nobody ({step.reason})",
+            text=f"{step.fault} at {step.planned_ns / 1e9:.3g} s hit nobody ({step.plain_reason})",
             time_ns=step.planned_ns,
         )
         for step in missed
@@ -41,7 +41,7 @@ def schedule_verdict(
     time = "give it time, or, " if any(command.ignored for command in undone) else ""
     remedy = remedies.get(missed[0].key) if missed else None
     if not remedy and not (plan and has_built_in_steps(plan)):
-        remedy = f"{time}if that may be, say allow_empty: true"
+        remedy = f"{time}to allow that, write allow_empty: true"
     reason = f"{violations[0].text}{more}" + (f"; {remedy}" if remedy else "")
     return Verdict(valid="unknown", checked=len(violations), reason=reason, violations=first_in_reason(violations))
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import StepOutcome
 
-ALLOW = "if that may be, write allow_empty: true"
+ALLOW = "to allow that, write allow_empty: true"
 BLOCK_ALL_WRITES = "write read_only, which blocks all writes, or else allow_empty: true"
 END_EARLIER = "end the earlier fault sooner, with for"
 DISK_CALLS = {
@@ -46,12 +46,12 @@ SettingsByKey: TypeAlias = Mapping[str, Mapping[str, Any]]  # a step's key -> th
 def of_skip(skip: FaultSkipped) -> Shortfall:
     """A turn that the controller did not inject."""
     if skip.cause == "limit":
-        return Shortfall("skipped", skip.planned_ns, skip.reason, "write max_affected: all")
+        return Shortfall("skipped", skip.planned_ns, skip.plain_reason, "write max_affected: all")
     if skip.cause == "unseen":
-        return Shortfall("never reached", None, skip.reason, "change the condition, or give it more time")
+        return Shortfall("never reached", None, skip.plain_reason, "change the condition, or give it more time")
     if skip.cause == "target" or skip.error:
-        return Shortfall("hit nobody", skip.planned_ns, skip.reason, ALLOW)
-    return Shortfall("skipped", skip.planned_ns, skip.reason)
+        return Shortfall("hit nobody", skip.planned_ns, skip.plain_reason, ALLOW)
+    return Shortfall("skipped", skip.planned_ns, skip.plain_reason)
 
 
 def longer_run(plan: Plan, needed_ns: int | None = None) -> str:

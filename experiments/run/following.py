@@ -41,7 +41,7 @@ def unfollowed(plan: Plan, order: Order | None, recording: Recording) -> Unfollo
 def _of_schedule(plan: Plan, recording: Recording) -> Unfollowed | None:
     by_chance = {step.name for step in plan.chaos if step.probability < 1}
     missed = [
-        f"{skipped.fault} at {skipped.planned_ns / 1e9:.3f} s was skipped ({skipped.reason})"
+        f"{skipped.fault} at {skipped.planned_ns / 1e9:.3f} s was skipped ({skipped.plain_reason})"
         for skipped in recording.skipped
         if skipped.error or skipped.fault not in by_chance
     ]

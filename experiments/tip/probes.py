@@ -140,7 +140,9 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
     run = f"in a run with seed {probe.plan.seed}"
     ends_ns = [recording.fault_end_ns(fault) for fault in recording.faults if fault.step == probe.trigger]
     if not ends_ns:
-        reasons = "; ".join(dict.fromkeys(skipped.reason for skipped in recording.skipped)) or "the run ended first"
+        reasons = (
+            "; ".join(dict.fromkeys(skipped.plain_reason for skipped in recording.skipped)) or "the run ended first"
+        )
         raise BadRequest(f"the trigger was not injected {run} ({reasons}); change its step so that it always is")
     if max(ends_ns) > probe.stretch.since_ns:
         raise BadRequest(

@@ -201,7 +201,9 @@ def test_a_target_that_is_nobody_is_an_error_of_the_run_unless_the_step_allows_i
     assert summary.ok is ok
     if not ok:
         assert summary.verdicts["schedule"].valid == "unknown"
-        assert "crash at 0.001 s hit nobody (leader: nobody is that now)" in summary.verdicts["schedule"].reason
+        assert (
+            "crash at 0.001 s hit nobody (no node matched `leader` at that time)" in summary.verdicts["schedule"].reason
+        )
 
 
 def test_a_fault_that_hits_nothing_is_pointed_out(tmp_path):

@@ -124,7 +124,7 @@ def test_a_single_run_has_its_digest_and_the_way_to_more(tmp_path):
     (run,) = find_runs(tmp_path / "runs", "@last")
     group = run.origin.group
     assert out.splitlines()[-2:] == [
-        f"digest: {run.summary.digest[:16]}",
+        f"digest: {run.summary.digest[:16]} (a hash of all events; equal for identical runs)",
         f"more: `splitbrain show {group}`; page: `splitbrain report {group} --open`",
     ]
     assert splitbrain("show", group).out == splitbrain("show", "@last").out

@@ -54,7 +54,7 @@ def test_every_view_of_a_scenario_has_the_remedy(tmp_path):
     junit = tmp_path / "junit.xml"
     views = [run(tmp_path, "--junit", junit, scenarios={"calm": [], "two": CRASHES})]
     views += (screen(tmp_path, "show", "@last-group", *options) for options in ([], ["--markdown"]))
-    assert all("1 cell not tested" in view for view in views)
+    assert all("1 case not tested" in view for view in views)
     views.append(screen(tmp_path, "why", "@last-group", "--scenario", "two"))
     views += (skipped.get("message") for skipped in ElementTree.parse(junit).iter("skipped"))
     assert ["not tested" in view and REMEDY in view and "no harm" not in view.lower() for view in views] == [True] * 5
@@ -99,7 +99,7 @@ def test_a_cell_is_untested_exactly_if_one_of_its_seeds_is(sides, skipped):
             for side, seeds in zip(sides, columns, strict=True)
         }
     )
-    assert untested_count(table) == ["", ", 1 cell not tested", ", 2 cells not tested"][sum(map(any, columns))]
+    assert untested_count(table) == ["", ", 1 case not tested", ", 2 cases not tested"][sum(map(any, columns))]
     for column, seeds in enumerate(columns):
         marked = [row for row in table.rows if "not tested" in row.cells[column].text]
         assert {name for row in marked for name in row.names} == set().union(*seeds)

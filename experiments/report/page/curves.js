@@ -8,7 +8,7 @@ function percentileName(share) {
 }
 
 function curvesChart(host, curves) {
-  const root = svg("svg", { role: "img", "aria-label": "Distribution of latencies by function" });
+  const root = svg("svg", { role: "img", "aria-label": "Distribution of latencies by operation" });
   host.append(root);
   const render = () => {
     const hostWidth = host.clientWidth, narrow = hostWidth < NARROW;

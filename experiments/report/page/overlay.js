@@ -22,7 +22,7 @@ function overlayCharts(data) {
   const first = Math.max(0, data.sets.findIndex((set) => runsOf(set.variants).some((run) => run.failed)));
   if (data.sets.length > 1) choices.append(choice("Setting", data.sets.map((set, index) => [index, set.name]), first, (index) => chooseSet(data.sets[index])));
   const parts = data.sets.flatMap((set) => runsOf(set.variants)).flatMap((run) => run.parts);
-  for (const [key, label] of [["region", "Region"], ["function", "Function"]]) {
+  for (const [key, label] of [["region", "Region"], ["function", "Operation"]]) {
     const names = unique(parts.map((part) => part[key]).filter(Boolean));
     if (names.length > 1) choices.append(choice(label, [["", "all"], ...names.map((name) => [name, name])], "", (name) => change({ [key]: name })));
   }
@@ -71,7 +71,7 @@ function drawOverlay(chosen, width) {
   document.querySelector("[data-part=legend]").replaceChildren(...variants.map(legendEntry));
   document.querySelector("[data-part=shown]").textContent = [
     meaningOfLines(variants, seed),
-    chosen.function ? "An operation that was never sent is left out if its function is not known." : "",
+    chosen.function ? "An operation that was never sent is left out if its type is not known." : "",
     coincide ? "The variants have the same throughput, latency and errors, so those lines coincide." : "",
     runs.some((run) => run.moreFaults) ? `Only the first ${Math.max(...runs.map((run) => run.faults.length))} faults of a run are drawn.` : "",
   ].join(" ");

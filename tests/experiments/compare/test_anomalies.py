@@ -294,7 +294,7 @@ def test_an_edit_of_the_code_is_another_design(edit, outcomes, tmp_path):
         (tmp_path / "app.py").write_text(code)
         splitbrain("run", write(tmp_path, APP), "--jobs", 1, "--seed", seed, store=tmp_path / "runs")
     screen = splitbrain("compare", "app~1", "app", "--fail-on", "worse", store=tmp_path / "runs").out
-    assert "the sides differ in app.py" in screen
+    assert "the runs differ in app.py" in screen
     assert any(f"gate {outcome}" in screen for outcome in outcomes)
 
 

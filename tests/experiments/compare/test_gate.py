@@ -72,7 +72,7 @@ def test_a_correct_side_that_is_far_slower_is_a_trade_off(seeds: int) -> None:
         for ms, share, valid in ((1, 0.98, False), (200, 1, True))
     )
     sentence, *doubts = verdict(compare_sides([Runs("dynamo", a), Runs("raft", b)]))
-    assert "raft is a trade against dynamo: it passes check linearizable" in sentence
+    assert "raft is a trade-off against dynamo: it passes check linearizable" in sentence
     assert sentence.startswith("In this run") == (seeds == 1)
     assert doubts == ["One seed can't show the noise; run with --repeat 8."] * (seeds == 1)
     assert sentence.endswith("; but it has latency p50 of 200 ms, not 1 ms.")

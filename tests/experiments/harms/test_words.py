@@ -24,7 +24,7 @@ CLOSED = {"usual_throughput_ops_s": 232.0}
         (harm(share=0.98, is_throughout=True), "98% fail throughout (118)"),
         (harm(who=users("eu", "write"), share=0.4, seconds=9), "40% of writes in eu fail for 9 s (36)"),
         (harm(who=users("eu", "read") + users("us", "write")), "all reads in eu and writes in us fail for 2 s (40)"),
-        (harm(seconds=9, spans_ms=PAUSES), "all fail in 3 bursts, 9 s together (540)"),
+        (harm(seconds=9, spans_ms=PAUSES), "all fail in 3 bursts, 9 s in all (540)"),
         (harm(share=0.5, lasts_to_end=True), "50% fail to the end (60)"),
         (harm(seconds=0.05, count=3), "3 requests fail"),
         (harm(who=users("", "write"), count=1), "1 write fails"),

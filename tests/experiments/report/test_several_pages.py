@@ -101,9 +101,9 @@ def test_the_first_screen_reaches_the_strips_and_a_menu_splits_the_charts(region
     strips = seen.page.locator("[data-part=strips]").bounding_box()
     assert strips["y"] + strips["height"] < 860
     assert seen.count(".harms [data-layer=failed]") > 0
-    assert "all is a trade against one" in seen.text("#verdict")
+    assert "all is a trade-off against one" in seen.text("#verdict")
     line, drawn = seen.page.locator("[data-chart=p50] [data-series=all]"), set()
-    for menu, name in (("Region", ""), ("Region", "eu-west-1"), ("Function", "write")):
+    for menu, name in (("Region", ""), ("Region", "eu-west-1"), ("Operation", "write")):
         seen.page.locator(f"[data-choice={menu}] select").select_option(name)
         drawn.add(line.get_attribute("d"))
     assert (len(drawn), seen.said) == (3, [])

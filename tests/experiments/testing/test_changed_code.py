@@ -173,7 +173,11 @@ def test_a_check_that_is_gone_is_no_fix():
 @pytest.mark.parametrize(
     ("step", "defaults", "reason"),
     [
-        ({"at": "1ms", "crash": {"nodes": "leader"}}, 3, "crash at 0.001 s was skipped (leader: nobody is that now)"),
+        (
+            {"at": "1ms", "crash": {"nodes": "leader"}},
+            3,
+            "crash at 0.001 s was skipped (no node matched `leader` at that time)",
+        ),
         ({"when": "term > 50", "crash": {"nodes": "n1"}}, 3, "crash at 1.000 s was skipped (never seen: term > 50)"),
         ({"when": "term > 50", "crash": {"nodes": "n1"}}, 2, "crash waited in vain for `term > 50`"),
     ],
