@@ -78,6 +78,11 @@ def test_a_correct_side_that_is_far_slower_is_a_trade_off(seeds: int) -> None:
     assert sentence.endswith("; but it has latency p50 of 200 ms, not 1 ms.")
 
 
+def test_a_value_without_a_unit_is_stated_as_a_change() -> None:
+    comparison = compare_sides([side("old", "elections", [40] * 5), side("new", "elections", [1] * 5)])
+    assert "it changes elections from 40 to 1" in result(comparison)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("seeds", [3, 5])
 def test_equal_systems_pass_at_the_stated_rate(seeds: int) -> None:
