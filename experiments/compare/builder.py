@@ -5,6 +5,9 @@ matrix point that a side shares with the baseline; if there are several, each is
 
 The steps are: measure all runs alike, give the sides titles, pair their runs, test the pairs, and add the tables and
 notes that the views show.
+
+A side arrives as `Runs`: a name and its runs. From then on, `side` is its description (`Side`: letter, title, ids of
+runs), and `sides_with_runs` holds pairs of such a description and the stored runs (`ComparableSide`).
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -13,7 +16,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.clients import client_warnings
-from splitbrain.experiments.compare.comparison import Comparison, SidesTable
+from splitbrain.experiments.compare.comparison import Comparison, Difference, Side, SidesTable
 from splitbrain.experiments.compare.gaps import gaps_by_side, unequal_faults
 from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.json_titles import released_titles
@@ -35,7 +38,7 @@ from splitbrain.experiments.compare.sides import (
     without_baselines,
 )
 from splitbrain.experiments.compare.stored_tables import classified_table, tables_of
-from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.compare.titles import Names, name_sides
 from splitbrain.experiments.harms.runs import against_calm
 from splitbrain.experiments.harms.severity import worst_first
 from splitbrain.experiments.harms.table import untested_count
@@ -51,19 +54,35 @@ from splitbrain.experiments.store.what_ran import what_sides_ran
 from splitbrain.experiments.survival.table import Survival
 
 
+class _Prepared(NamedTuple):
+    """The sides once they are measured alike and have titles, with what was learned on the way."""
+
+    sides_with_runs: Sequence[ComparableSide]  # without the runs that only serve to measure others
+    all_runs: dict[str, Sequence[StoredRun]]  # by letter, with those runs
+    survival: Mapping[str, Survival]  # by letter: each side's table of scenarios; empty unless they share scenarios
+    differs: tuple[Difference, ...]  # the settings that differ between the sides
+    names: Names  # the titles for people
+    json_titles: dict[str, str]  # by letter: the titles by which scripts look the sides up
+    release_notes: Sequence[str]  # on runs of other releases that were measured again
+
+
 class _Pairing(NamedTuple):
     """Which runs are compared with which."""
 
-    sides: Sequence[ComparableSide]  # the baseline first
+    sides_with_runs: Sequence[ComparableSide]  # the baseline first
     matched: Mapping[str, Matched]  # by letter: all runs of that side and of the baseline that have a partner
     points: Mapping[str, Mapping[str, Matched]]  # the same for each point; empty if the sides are judged as a whole
-    survival: Mapping[str, Survival]  # by letter: each side's table of scenarios; empty unless they share scenarios
-    in_cells: Collection[str]  # the ids of the runs in the cells that those tables share
+    survival: Mapping[str, Survival]  # as in `_Prepared`
+    in_cells: Collection[str]  # the ids of the runs in the cells that the tables of scenarios share
+
+    @property
+    def sides(self) -> list[Side]:
+        return [side for side, _ in self.sides_with_runs]
 
     @property
     def runs(self) -> list[StoredRun]:
         """The runs of all sides, with a partner or without."""
-        return [run for side in self.sides for run in side.runs]
+        return [run for _, runs in self.sides_with_runs for run in runs]
 
     @property
     def judged_points(self) -> Mapping[str, Mapping[str, Matched]]:
@@ -100,26 +119,17 @@ def compare_sides(
         BadRequest: a side has no run that can be compared, or a metric is in no run.
         StoreError: a history can't be read.
     """
-    measured_sides, release_notes = _measured_by_one_release(ready(sides))
-    measured_sides = _measured_against_calm(measured_sides)
-    survival = {} if pooled else tables_of_sides(measured_sides)
-
-    names = name_sides([Runs(side.name, runs) for side, runs in measured_sides])
-    compared_sides = [ComparableSide(side, without_baselines(runs)) for side, runs in measured_sides]
-    differs = differences({side.letter: runs for side, runs in compared_sides})
-    json_titles = released_titles(compared_sides, differs)
-    compared_sides = _with_titles(compared_sides, json_titles.values() if for_json else names.titles)
-
-    pairing = _pair_runs(compared_sides, survival, pooled=pooled)
+    prepared = _prepare(sides, pooled=pooled, for_json=for_json)
+    pairing = _pair_runs(prepared.sides_with_runs, prepared.survival, pooled=pooled)
     shown = shown_metrics(pairing.runs, metrics, every=every, labelled=labelled)
     scope = Scope(
-        titles={side.letter: side.title for side, _ in compared_sides},
+        titles={side.letter: side.title for side in pairing.sides},
         shown=shown,
         judges_users=not metrics,
         with_shift=with_shift,
         brief=brief,
         voting=shown if every or labelled else judged_metrics(pairing.runs),
-        is_table=bool(survival),
+        is_table=bool(pairing.survival),
         skipped=[] if with_identical else _identical_scenarios(pairing),
     )
     comparison = _with_harms(_tested(pairing, scope), pairing, scope)
@@ -127,67 +137,93 @@ def compare_sides(
     return replace(
         comparison,
         heading=_heading(pairing.runs, comparison.harms),
-        differs=differs,
-        names=names,
-        released_titles=json_titles,
-        runs={side.letter: runs for side, runs in measured_sides},
+        differs=prepared.differs,
+        names=prepared.names,
+        released_titles=prepared.json_titles,
+        runs=prepared.all_runs,
         requested=tuple(shown) if metrics or every or labelled else (),
-        notes=_notes(pairing, [*release_notes, *comparison.notes]),
-        warnings=tuple(client_warnings(compared_sides, differs)),
-        survival=shown_tables(compared_sides, survival),
-        what_ran=_what_ran(compared_sides),
+        notes=_notes(pairing, [*prepared.release_notes, *comparison.notes]),
+        warnings=tuple(client_warnings(prepared.sides_with_runs, prepared.differs)),
+        survival=shown_tables(prepared.sides_with_runs, prepared.survival),
+        what_ran=_what_ran(prepared.sides_with_runs),
     )
 
 
-def _measured_by_one_release(sides: Sequence[ComparableSide]) -> tuple[list[ComparableSide], list[str]]:
+def _prepare(requested_sides: Sequence[Runs], *, pooled: bool, for_json: bool) -> _Prepared:
+    """Measure all runs alike, find what differs between the sides, and give them titles."""
+    measured, release_notes = _measured_by_one_release(ready(requested_sides))
+    measured = _measured_against_calm(measured)
+    survival = {} if pooled else tables_of_sides(measured)
+    names = name_sides([Runs(side.name, runs) for side, runs in measured])
+
+    # A run that was made only to measure the harms of others has now served, and is not compared itself.
+    compared = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
+    differs = differences({side.letter: runs for side, runs in compared})
+    json_titles = released_titles(compared, differs)
+    titles = json_titles.values() if for_json else names.titles
+
+    return _Prepared(
+        sides_with_runs=_with_titles(compared, titles),
+        all_runs={side.letter: runs for side, runs in measured},
+        survival=survival,
+        differs=differs,
+        names=names,
+        json_titles=json_titles,
+        release_notes=release_notes,
+    )
+
+
+def _measured_by_one_release(sides_with_runs: Sequence[ComparableSide]) -> tuple[list[ComparableSide], list[str]]:
     """If several releases recorded the runs, recompute the metrics of other releases, whose definitions may differ.
 
     Returns: the sides, and notes on what was done. Raises: StoreError if a run can't be read.
     """
-    releases = {release_of(run) for side in sides for run in side.runs}
+    releases = {release_of(run) for _, runs in sides_with_runs for run in runs}
     if len(releases) < 2:
-        return list(sides), []
+        return list(sides_with_runs), []
     current = this_release()
-    measured_sides = []
-    for side, runs in sides:
+    measured = []
+    for side, runs in sides_with_runs:
         measured_runs = [run if release_of(run) == current else measured_anew(run) for run in runs]
-        measured_sides.append(ComparableSide(side, measured_runs))
+        measured.append(ComparableSide(side, measured_runs))
     other_versions = {version or "another release" for version, _ in releases - {current}}
     versions = ", ".join(sorted(other_versions))
     note = f"runs recorded by splitbrain {versions} were measured again, so that the values are comparable"
-    return measured_sides, [note]
+    return measured, [note]
 
 
-def _measured_against_calm(sides: Sequence[ComparableSide]) -> list[ComparableSide]:
+def _measured_against_calm(sides_with_runs: Sequence[ComparableSide]) -> list[ComparableSide]:
     """The sides with each run's harms measured against its side's calm run, or else against any run without faults."""
     runs_without_faults: list[StoredRun] = []
-    for side in sides:
-        runs_without_faults += [run for run in side.runs if not scenario_of(run.plan) and not run.plan.chaos]
-
-    measured_sides = []
-    for side in sides:
-        runs = [with_users(run) if run.path.exists() else run for run in side.runs]
-        measured = against_calm((run.plan, run.summary) for run in (*runs, *runs_without_faults) if run.summary)
-        # The runs without faults come last and serve only as references, so `zip` drops them.
-        runs = [replace(run, summary=summary) for run, (_, summary) in zip(runs, measured, strict=False)]
-        measured_sides.append(side._replace(runs=runs))
-    return measured_sides
+    for _, runs in sides_with_runs:
+        runs_without_faults += [run for run in runs if not scenario_of(run.plan) and not run.plan.chaos]
+    return [ComparableSide(side, _measured_runs(runs, runs_without_faults)) for side, runs in sides_with_runs]
 
 
-def _with_titles(sides: Sequence[ComparableSide], titles: Iterable[str]) -> list[ComparableSide]:
-    titled_sides = []
-    for (side, runs), title in zip(sides, titles, strict=True):
-        titled_sides.append(ComparableSide(replace(side, title=title), runs))
-    return titled_sides
+def _measured_runs(side_runs: Sequence[StoredRun], references: Sequence[StoredRun]) -> list[StoredRun]:
+    """One side's runs, each with its harms measured against a calm run among them or among the `references`."""
+    runs = [with_users(run) if run.path.exists() else run for run in side_runs]
+    measured = against_calm((run.plan, run.summary) for run in (*runs, *references) if run.summary)
+    # The references come last, so `zip` drops them.
+    return [replace(run, summary=summary) for run, (_, summary) in zip(runs, measured, strict=False)]
 
 
-def _pair_runs(sides: Sequence[ComparableSide], survival: Mapping[str, Survival], *, pooled: bool) -> _Pairing:
+def _with_titles(sides_with_runs: Sequence[ComparableSide], titles: Iterable[str]) -> list[ComparableSide]:
+    titled = []
+    for (side, runs), title in zip(sides_with_runs, titles, strict=True):
+        titled.append(ComparableSide(replace(side, title=title), runs))
+    return titled
+
+
+def _pair_runs(
+    sides_with_runs: Sequence[ComparableSide], survival: Mapping[str, Survival], *, pooled: bool
+) -> _Pairing:
     """Find each run's partners in the baseline: over the whole side, and at each point."""
-    baseline, *others = sides
+    baseline, *others = sides_with_runs
     matched = {side.letter: match(baseline.runs, runs) for side, runs in others}
     points = {} if pooled else _shared_points(baseline.runs, matched, has_scenarios=bool(survival))
-    points |= worst_places(sides, survival)
-    return _Pairing(sides, matched, points, survival, runs_in_shared_cells(survival))
+    points |= worst_places(sides_with_runs, survival)
+    return _Pairing(sides_with_runs, matched, points, survival, runs_in_shared_cells(survival))
 
 
 def _shared_points(
@@ -227,24 +263,33 @@ def _has_same_users(matched: Mapping[str, Matched]) -> bool:
 
 def _tested(pairing: _Pairing, scope: Scope) -> Comparison:
     """The comparison and its points with the results of their tests, which come from the store's cache if possible."""
-    sides = [side for side, _ in pairing.sides]
     as_one_point = {"": pairing.matched}
-    (whole,) = untested_parts(sides, as_one_point, judges_users=_scope_of_whole(scope, pairing).judges_users)
-    parts = untested_parts(sides, pairing.points, judges_users=scope.judges_users)
+    (whole,) = untested_parts(pairing.sides, as_one_point, judges_users=_scope_of_whole(scope, pairing).judges_users)
+    parts = untested_parts(pairing.sides, pairing.points, judges_users=scope.judges_users)
 
-    are_in_cells = [run.origin.run in pairing.in_cells for run in pairing.runs]
     tests = remembered_tests(
-        pairing.sides,
+        pairing.sides_with_runs,
         pairings=[as_one_point, pairing.points],
-        options=(scope, are_in_cells),
+        options=_options_in_cache_key(pairing, scope),
         compute=lambda: _run_tests(whole, parts, pairing, scope),
     )
+    notes_on_unreadable_runs = tests.unread  # `compare_sides` adds the other notes to these
     return replace(
         with_tests(whole, tests.whole),
         points=tuple(map(with_tests, parts, tests.points)),
         gaps=tests.gaps,
-        notes=tests.unread,
+        notes=notes_on_unreadable_runs,
     )
+
+
+def _options_in_cache_key(pairing: _Pairing, scope: Scope) -> tuple[Scope, list[bool]]:
+    """What `_run_tests` depends on besides the runs and their pairs. It serves only to tell cached results apart.
+
+    The gaps depend on `in_cells`, since a run in a shared cell needs no partner. The cache keeps no ids of runs, so
+    the key has a flag for each run instead.
+    """
+    are_in_cells = [run.origin.run in pairing.in_cells for run in pairing.runs]
+    return scope, are_in_cells
 
 
 def _scope_of_whole(scope: Scope, pairing: _Pairing) -> Scope:
@@ -254,12 +299,12 @@ def _scope_of_whole(scope: Scope, pairing: _Pairing) -> Scope:
 
 def _run_tests(whole: Comparison, parts: Sequence[Comparison], pairing: _Pairing, scope: Scope) -> Tests:
     """Read the runs' requests, test the whole comparison and each point, and find what could not be compared."""
-    user_tables, unread_notes = tables_of(_runs_with_judged_users(pairing, scope), classified_table)
+    user_tables, notes_on_unreadable_runs = tables_of(_runs_with_judged_users(pairing, scope), classified_table)
     requests = Requests(user_tables, percentiles={})
     (tested_whole,) = tested_parts([whole], {"": pairing.matched}, _scope_of_whole(scope, pairing), requests)
     tested_points = list(tested_parts(parts, pairing.points, scope, requests))
     gaps = gaps_by_side(
-        pairing.sides,
+        pairing.sides_with_runs,
         pairing.matched,
         pairing.judged_points,
         parts=tested_points or [tested_whole],
@@ -267,7 +312,7 @@ def _run_tests(whole: Comparison, parts: Sequence[Comparison], pairing: _Pairing
         in_cells=pairing.in_cells,
         metrics=() if scope.judges_users else scope.shown,
     )
-    return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(unread_notes))
+    return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(notes_on_unreadable_runs))
 
 
 def _runs_with_judged_users(pairing: _Pairing, scope: Scope) -> list[StoredRun]:
@@ -285,10 +330,10 @@ def _runs_with_judged_users(pairing: _Pairing, scope: Scope) -> list[StoredRun]:
 
 def _with_harms(comparison: Comparison, pairing: _Pairing, scope: Scope) -> Comparison:
     """The comparison with each side's harms and, if users are judged, with the tables of harms and the faults."""
-    sides = tuple(replace(side, harms=_harms_of_side(side.letter, comparison.parts)) for side, _ in pairing.sides)
+    sides = tuple(replace(side, harms=_harms_of_side(side.letter, comparison.parts)) for side in pairing.sides)
     if not scope.judges_users:
         return replace(comparison, sides=sides)
-    tables = tuple(harm_tables(pairing.sides, comparison.parts, pairing.survival, skipped=scope.skipped))
+    tables = tuple(harm_tables(pairing.sides_with_runs, comparison.parts, pairing.survival, skipped=scope.skipped))
     faults = tuple(faults_among(metric_names(pairing.runs)))
     points = tuple(replace(part, faults=faults) for part in comparison.points)
     return replace(comparison, sides=sides, harms=tables, faults=faults, points=points)
@@ -320,14 +365,14 @@ def _notes(pairing: _Pairing, notes_on_runs: Sequence[str]) -> tuple[str, ...]:
     if pairing.survival:
         notes += unequal_faults(pairing.judged_points)
     notes += notes_on_runs
-    notes += limits_of(pairing.sides, pairing.matched, pairing.in_cells)
+    notes += limits_of(pairing.sides_with_runs, pairing.matched, pairing.in_cells)
     notes += notes_on_means(pairing.judged_points.values())
     return tuple(notes)
 
 
-def _what_ran(sides: Sequence[ComparableSide]) -> tuple[str, ...]:
+def _what_ran(sides_with_runs: Sequence[ComparableSide]) -> tuple[str, ...]:
     """The lines on the sides' servers, users, first leaders, keys and timeouts."""
     runs_by_title = {}
-    for side, runs in sides:
+    for side, runs in sides_with_runs:
         runs_by_title[side.title] = [(run.plan, run.summary) for run in runs if run.summary]
     return tuple(what_sides_ran(runs_by_title))
