@@ -22,6 +22,13 @@ ALL_STEPS = "all steps"
 APART = 1.2  # two cells show a change only if one's harm is more than this many times the other's
 
 
+class _Columns(NamedTuple):
+    """The indexes of the two columns of a table of harms that are compared."""
+
+    baseline: int
+    side: int
+
+
 class _CellPair(NamedTuple):
     """The cells of the baseline and of a side in one row."""
 
@@ -58,29 +65,41 @@ def quoted_findings(comparison: Comparison, part: Comparison, letter: str) -> li
 def _cell_pairs(comparison: Comparison, part: Comparison, letter: str) -> list[_CellPair]:
     """The cells of the baseline and of a side, in each row that belongs to a part and can be compared."""
     cell_pairs: list[_CellPair] = []
-    for design, letters, points, table in comparison.harms:
-        if not table or part.point not in points or letter not in letters:
+    for sides_table in comparison.harms:
+        table = sides_table.table
+        if not table or part.point not in sides_table.points or letter not in sides_table.letters:
             continue
-        columns = letters.index("a"), letters.index(letter)
-        if comparison.survival:
-            cell_pairs += _cells_in_rows([table.usual], table, columns, design)
-            if letter not in part.unequal:  # the harms of unequal faults can't be compared
-                cell_pairs.append(_cells_of_scenario(part, letter, table, columns))
+        columns = _Columns(baseline=sides_table.letters.index("a"), side=sides_table.letters.index(letter))
+        if comparison.survival:  # the sides ran under scenarios
+            cell_pairs += _pairs_in_table_of_scenarios(table, columns, sides_table.title, part=part, letter=letter)
         else:
-            rows = [table.usual, *_comparable_step_rows(table, columns)]
-            if table.checks:
-                rows.append(table.checks)
-            cell_pairs += _cells_in_rows(rows, table, columns, design)
+            cell_pairs += _pairs_in_table_of_steps(table, columns, sides_table.title)
     return cell_pairs
 
 
-def _cells_in_rows(
-    rows: Sequence[HarmRow], table: HarmTable, columns: tuple[int, int], design: str
-) -> Iterator[_CellPair]:
+def _pairs_in_table_of_scenarios(
+    table: HarmTable, columns: _Columns, design: str, *, part: Comparison, letter: str
+) -> list[_CellPair]:
+    """In a table whose rows are scenarios: the cells without a fault, and those of the part's own scenario."""
+    cell_pairs = list(_cells_in_rows([table.usual], table, columns, design))
+    if letter not in part.unequal:  # the harms of unequal faults can't be compared
+        cell_pairs.append(_cells_of_scenario(part, letter, table, columns))
+    return cell_pairs
+
+
+def _pairs_in_table_of_steps(table: HarmTable, columns: _Columns, design: str) -> list[_CellPair]:
+    """In a table whose rows are the steps of one fault schedule: the cells without a fault, of steps, and of checks."""
+    rows = [table.usual, *_comparable_step_rows(table, columns)]
+    if table.checks:
+        rows.append(table.checks)
+    return list(_cells_in_rows(rows, table, columns, design))
+
+
+def _cells_in_rows(rows: Sequence[HarmRow], table: HarmTable, columns: _Columns, design: str) -> Iterator[_CellPair]:
     """The cells in the columns of the baseline and the side, for each of these rows in which both ran."""
-    baseline_column, side_column = columns
     for row in rows:
-        baseline, side = row.cells[baseline_column], row.cells[side_column]
+        baseline = row.cells[columns.baseline]
+        side = row.cells[columns.side]
         if baseline.result and side.result:
             yield _CellPair(
                 title=_row_title(design, row, table),
@@ -99,17 +118,16 @@ def _row_title(design: str, row: HarmRow, table: HarmTable) -> str:
     return f"{design}: {row.title}" if design else row.title
 
 
-def _cells_of_scenario(part: Comparison, letter: str, table: HarmTable, columns: tuple[int, int]) -> _CellPair:
+def _cells_of_scenario(part: Comparison, letter: str, table: HarmTable, columns: _Columns) -> _CellPair:
     """The harms of a part's own runs, with the texts of all rows of its scenario, which may have several places."""
-    baseline_column, side_column = columns
     rows = [row for row in table.rows if part.scenario in row.names]
     pair = part.matched[letter]
     return _CellPair(
         title=part.point_title,
         baseline=_harms_under_faults(pair.a),
         side=_harms_under_faults(pair.b),
-        baseline_text=" ".join(row.cells[baseline_column].text for row in rows),
-        side_text=" ".join(row.cells[side_column].text for row in rows),
+        baseline_text=" ".join(row.cells[columns.baseline].text for row in rows),
+        side_text=" ".join(row.cells[columns.side].text for row in rows),
         is_of_failure=True,
     )
 
@@ -118,7 +136,7 @@ def _harms_under_faults(runs: Sequence[StoredRun]) -> Result:
     return whole([(run.plan, run.summary) for run in runs if run.summary])
 
 
-def _comparable_step_rows(table: HarmTable, columns: Sequence[int]) -> Sequence[HarmRow]:
+def _comparable_step_rows(table: HarmTable, columns: _Columns) -> Sequence[HarmRow]:
     """The rows of the steps of a fault schedule, or one row that joins them all.
 
     They are joined if the same harm may stand in one row for the baseline and in another for the side, since a single
@@ -134,8 +152,8 @@ def _comparable_step_rows(table: HarmTable, columns: Sequence[int]) -> Sequence[
     return [HarmRow((ALL_STEPS,), tuple(joined_cells))]
 
 
-def _is_self_contained(row: HarmRow, columns: Sequence[int]) -> bool:
-    """Whether a row covers equally many steps in these columns, and no harm goes on into it from an earlier row."""
+def _is_self_contained(row: HarmRow, columns: _Columns) -> bool:
+    """Whether a row covers equally many steps in both columns, and no harm goes on into it from an earlier row."""
     step_counts = set()
     for column in columns:
         result = row.cells[column].result
@@ -144,7 +162,7 @@ def _is_self_contained(row: HarmRow, columns: Sequence[int]) -> bool:
         typical_run = result.typical
         if typical_run.ongoing:
             return False
-        step_counts.add(sum(len(typical_run.impact.rows[number - 1].steps) for number in typical_run.rows))
+        step_counts.add(typical_run.step_count)
     return len(step_counts) == 1
 
 

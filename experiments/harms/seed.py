@@ -49,6 +49,12 @@ class Seed(NamedTuple):
         return self.summary.impact or Impact()
 
     @property
+    def step_count(self) -> int:
+        """How many steps of the run's fault schedule the cell covers."""
+        covered_rows = [self.impact.rows[number - 1] for number in self.rows]  # rows are numbered from 1
+        return sum(len(row.steps) for row in covered_rows)
+
+    @property
     def first_start_losses(self) -> list[FirstStartLoss]:
         return [loss for loss in self.impact.first_start_losses if loss.row in self.rows]
 
