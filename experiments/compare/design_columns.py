@@ -5,13 +5,13 @@ worst case. A *calm* case has no fault. Clients in a *closed loop* wait for each
 in an *open loop* send at a fixed rate.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from statistics import median
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare import design_values
 from splitbrain.experiments.compare.anomalies import Stated, anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare.design_answering import CLEAR_FACTOR, answering_most
 from splitbrain.experiments.compare.design_rows import Case, DesignRow, lacks_cells
 from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.shown_metrics import judged_metrics
@@ -23,16 +23,12 @@ from splitbrain.experiments.overview.check_results import other_expectations
 from splitbrain.experiments.overview.expectations import expectation_words
 from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
-from splitbrain.experiments.overview.user_rows import refused_share
-from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.store import StoredRun, Summary
 
 NO_ANSWERS = "no_answers_ms"
 SLOW = "slow_share"
 SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
-FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
-CLEAR_FACTOR = 1.1  # two throughputs or latencies clearly differ if one is more than this many times the other
 
 
 class DesignColumn(NamedTuple):
@@ -294,36 +290,55 @@ def _with_best_among(indexes: Sequence[int], column: DesignColumn, rows: Sequenc
     """The column with a mark on the best value of the rows at `indexes`, and on those that read the same."""
     # A lower bound can't win, since the true value may be any larger.
     rivals = {index: column.values[index] for index in indexes if not column.values[index].is_bound}
-    # A latency covers only the answered requests, so a row that answers fewer may merely look fast.
     is_latency = column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_")
-    eligible = _answering_most(rivals, rows) if is_latency else list(rivals)
+    # A latency covers only the answered requests, so a row that answers fewer may merely look fast.
+    eligible = answering_most(rivals, rows) if is_latency else list(rivals)
     if not eligible:
         return column
     best_of = max if column.better == "higher" else min
-    best = best_of((rivals[index] for index in eligible), key=_size)
-    best_number = best.number or 0
+    best = best_of((rivals[index] for index in eligible), key=_rank)
 
+    winners = [index for index in eligible if _reads_the_same(rivals[index], best)]
+    column = _with_winners_marked(column, winners, rows)
+    if is_latency:
+        losers = [index for index in rivals if index not in winners]
+        column = _with_excluded_noted(column, losers, best)
+    return column
+
+
+def _with_winners_marked(column: DesignColumn, winners: Sequence[int], rows: Sequence[DesignRow]) -> DesignColumn:
+    values = list(column.values)
+    for index in winners:
+        values[index] = values[index]._replace(is_best=_may_win(rows[index], column))
+    return column._replace(values=tuple(values))
+
+
+def _with_excluded_noted(column: DesignColumn, losers: Sequence[int], best: Value) -> DesignColumn:
+    """A column of latencies that tells why a row lost although it looks as fast as the best, or faster.
+
+    Any such row sets `has_excluded`, which adds a phrase to the legend. A clearly faster one also gets a note.
+    """
+    best_number = best.number or 0
     values = list(column.values)
     has_excluded = column.has_excluded
-    for index, value in rivals.items():
+    for index in losers:
+        value = values[index]
         number = value.number or 0
-        if index in eligible and _reads_the_same(value, best):
-            values[index] = value._replace(is_best=_may_win(rows[index], column))
-        elif is_latency and (value.text == best.text or number < best_number):
+        if value.text == best.text or number < best_number:
             has_excluded = True
             if CLEAR_FACTOR * number < best_number:
                 values[index] = value.noted("answers fewer")
     return column._replace(values=tuple(values), has_excluded=has_excluded)
 
 
-def _size(value: Value) -> tuple[float | None, bool]:
+def _rank(value: Value) -> tuple[float | None, bool]:
     """A key that sorts values by number. A median of 0 with a note has runs above 0, so it exceeds a plain 0."""
     is_zero_with_note = not value.number and bool(value.note)
     return value.number, is_zero_with_note
 
 
 def _reads_the_same(value: Value, best: Value) -> bool:
-    """Whether a value ties with the best. Notes count only beside a 0, for the reason that `_size` gives."""
+    """Whether a value ties with the best. Notes count only beside a 0, for the reason that `_rank` gives."""
     if value.text != best.text:
         return False
     return bool(value.number) or value.note == best.note
@@ -336,52 +351,3 @@ def _may_win(row: DesignRow, column: DesignColumn) -> bool:
     if row.verdict is None:
         return True
     return not any(finding.word == "better" for finding in row.verdict.unearned)
-
-
-def _answering_most(latencies: Mapping[int, Value], rows: Sequence[DesignRow]) -> list[int]:
-    """The indexes of the rows that don't answer clearly fewer requests than another.
-
-    `latencies` has a value by the index of its row. Only the runs behind those values count.
-    """
-    runs_by_seed: dict[int, dict[int, Summary]] = {}
-    for index, latency in latencies.items():
-        runs_by_seed[index] = {point.run.seed: point.run for point in latency.points}
-    clients = {index: _clients_of_closed_loops(rows[index]) for index in latencies}
-
-    def is_outdone(index: int) -> bool:
-        for other in latencies:
-            # Fewer clients send fewer requests, so rates count only between closed loops of one size.
-            by_rate = clients[index] is not None and clients[index] == clients[other]
-            if _answers_fewer(runs_by_seed[index], runs_by_seed[other], by_rate=by_rate):
-                return True
-        return False
-
-    return [index for index in latencies if not is_outdone(index)]
-
-
-def _clients_of_closed_loops(row: DesignRow) -> int | None:
-    """The number of a row's clients that are in closed loops; None if all its loops are open."""
-    counts = [workload.clients for workload in workloads_of(row.runs[0].plan) if not workload.is_open]
-    return sum(counts) if counts else None
-
-
-def _answers_fewer(by_seed: Mapping[int, Summary], other_by_seed: Mapping[int, Summary], *, by_rate: bool) -> bool:
-    """Whether one row's runs answer a clearly smaller share than another's, or with `by_rate` fewer in a second.
-
-    If the rows share some seeds, only those count.
-    """
-    shared_seeds = by_seed.keys() & other_by_seed.keys()
-    runs = [by_seed[seed] for seed in shared_seeds or by_seed]
-    other_runs = [other_by_seed[seed] for seed in shared_seeds or other_by_seed]
-    if _median_share_answered(runs) <= _median_share_answered(other_runs) - FEWER_SHARE:
-        return True
-    return by_rate and CLEAR_FACTOR * _median_rate_ops_s(runs) < _median_rate_ops_s(other_runs)
-
-
-def _median_share_answered(runs: Sequence[Summary]) -> float:
-    """A refusal does not count as an answer here."""
-    return median(run.metrics.get(ANSWERED, 1) - refused_share(run) for run in runs)
-
-
-def _median_rate_ops_s(runs: Sequence[Summary]) -> float:
-    return median(run.metrics.get(THROUGHPUT, 0) for run in runs)

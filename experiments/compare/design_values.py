@@ -44,7 +44,7 @@ RESULT_TEXTS = {
 class SeedValue(NamedTuple):
     """The value of one seed, for a chart."""
 
-    run: Summary
+    summary: Summary  # of that seed's run
     number: float
     is_bound: bool = False
 
@@ -55,7 +55,7 @@ class Value(NamedTuple):
     text: str = ""  # `131 ms`; empty if the side has no value
     number: float | None = None  # in the unit of its column
     note: str = ""  # `in eu`, `2 of 5 runs`, `machine down`
-    points: tuple[SeedValue, ...] = ()  # the values of the single seeds
+    seed_values: tuple[SeedValue, ...] = ()
     is_bound: bool = False  # the true value may be larger
     is_bad: bool = False  # a loss, or a check that fails
     is_best: bool = False
@@ -72,7 +72,7 @@ class Value(NamedTuple):
 
 
 def metric_text(name: str, number: float) -> str:
-    """A metric's value with its unit. Availabilities often differ by less than a point, so they get a decimal."""
+    """A metric's value with its unit. Availabilities often differ by less than 0.01, so they get a decimal."""
     if name == ANSWERED and 0.01 < number < 0.99:
         return f"{number:.1%}"
     return short_value(name, number)
@@ -81,21 +81,21 @@ def metric_text(name: str, number: float) -> str:
 def metric_value(name: str, case: Case) -> Value:
     """The median of a metric over the seeds. A run on too small a machine gives no value of performance."""
     measures_performance = metric_definition(name).of_performance
-    points = []
+    seed_values = []
     for _, summary in case.runs:
         is_distorted = summary.too_small and measures_performance
         if name in summary.metrics and not is_distorted:
-            points.append(SeedValue(summary, summary.metrics[name], is_lower_bound(name, summary.metrics)))
-    value = _median_value(name, points)
+            seed_values.append(SeedValue(summary, summary.metrics[name], is_lower_bound(name, summary.metrics)))
+    value = _median_value(name, seed_values)
 
-    if name == LOST and not all(counts_all_losses(point.run.metrics) for point in points):
+    if name == LOST and not all(counts_all_losses(seed_value.summary.metrics) for seed_value in seed_values):
         text = f"at least {value.text}" if value.number else NONE_FOUND
         value = value._replace(text=text, is_bound=True)
-    if 0 < len(points) < len(case.runs):
-        return value.noted(_runs_note(len(points), case))
+    if 0 < len(seed_values) < len(case.runs):
+        return value.noted(_runs_note(len(seed_values), case))
     if name == STALE and value.number == 0:
         # A median of 0 would hide that some seeds have stale reads.
-        highest = max(point.number for point in points)
+        highest = max(seed_value.number for seed_value in seed_values)
         if highest:
             return value.noted(f"up to {short_value(name, highest)}")
     return value
@@ -103,18 +103,18 @@ def metric_value(name: str, case: Case) -> Value:
 
 def refused_value(case: Case) -> Value:
     """The share of requests that a service refused."""
-    points = [SeedValue(summary, refused_share(summary)) for _, summary in case.runs]
-    return _median_value(ANSWERED, points)  # it is written like an availability
+    seed_values = [SeedValue(summary, refused_share(summary)) for _, summary in case.runs]
+    return _median_value(ANSWERED, seed_values)  # it is written like an availability
 
 
 def slow_value(case: Case) -> Value:
     """The share of all requests that the case's cells call slow, in open loops."""
-    points = []
+    seed_values = []
     for index, (_, summary) in enumerate(case.runs):
         slow_requests = sum(_slow_requests(cell.seeds[index]) for cell in case.cells)
         all_requests = max(1, slow_requests, summary.metrics.get("operations", 0))
-        points.append(SeedValue(summary, slow_requests / all_requests))
-    return _median_value(STALE, points)  # it is written like the share of stale reads
+        seed_values.append(SeedValue(summary, slow_requests / all_requests))
+    return _median_value(STALE, seed_values)  # it is written like the share of stale reads
 
 
 def _slow_requests(seed: Seed) -> int:
@@ -124,7 +124,7 @@ def _slow_requests(seed: Seed) -> int:
 
 def lowest_rate_value(case: Case) -> Value:
     """The lowest throughput of a closed loop that the case's cells state, or else that of the whole run."""
-    points = []
+    seed_values = []
     for index, (_, summary) in enumerate(case.runs):
         seed_in_cells = [cell.seeds[index] for cell in case.cells]
         rates_ops_s: list[float] = []
@@ -133,8 +133,8 @@ def lowest_rate_value(case: Case) -> Value:
         rates_ops_s += seed_in_cells[0].impact.usual_throughputs_ops_s.values()
         if rates_ops_s:
             whole_run_ops_s = summary.metrics.get(THROUGHPUT, inf)
-            points.append(SeedValue(summary, min(*rates_ops_s, whole_run_ops_s)))
-    return _median_value(THROUGHPUT, points)
+            seed_values.append(SeedValue(summary, min(*rates_ops_s, whole_run_ops_s)))
+    return _median_value(THROUGHPUT, seed_values)
 
 
 def _harmed_rates_ops_s(seed: Seed) -> list[float]:
@@ -146,13 +146,15 @@ def _harmed_rates_ops_s(seed: Seed) -> list[float]:
     return rates_ops_s
 
 
-def _median_value(metric: str, points: Sequence[SeedValue]) -> Value:
+def _median_value(metric: str, seed_values: Sequence[SeedValue]) -> Value:
     """The median of some seeds' values, written in the unit of `metric`; an empty value if there are none."""
-    spread = over_seeds((point.number for point in points), (point.is_bound for point in points))
+    numbers = [seed_value.number for seed_value in seed_values]
+    are_bounds = [seed_value.is_bound for seed_value in seed_values]
+    spread = over_seeds(numbers, are_bounds)
     if spread is None:
         return Value()
     text = bounded(metric_text(metric, spread.median), is_bound=spread.median_is_bound)
-    return Value(text, spread.median, points=tuple(points), is_bound=spread.median_is_bound)
+    return Value(text, spread.median, seed_values=tuple(seed_values), is_bound=spread.median_is_bound)
 
 
 def outage_value(case: Case) -> Value:
@@ -160,13 +162,13 @@ def outage_value(case: Case) -> Value:
     has_users = any(summary.impact and summary.impact.users for _, summary in case.runs)
     if not has_users:
         return Value()
-    points = _outage_of_each_seed(case)
+    seed_values = _outage_of_each_seed(case)
     outage = _longest_outage_in(case.periods)
     if outage is None:
-        return Value("0 s", 0, points=points)
+        return Value("0 s", 0, seed_values=seed_values)
     is_bound = outage.harm.lasts_to_end
     text = bounded(words.length_text(outage.length_ms), is_bound=is_bound)
-    value = Value(text, outage.length_ms, note=outage.whom, points=points, is_bound=is_bound)
+    value = Value(text, outage.length_ms, note=outage.whom, seed_values=seed_values, is_bound=is_bound)
     bursts = len(outage.harm.spans_ms)
     if bursts > 1:
         value = value.noted(f"{bursts:,} bursts")
@@ -175,15 +177,15 @@ def outage_value(case: Case) -> Value:
 
 def _outage_of_each_seed(case: Case) -> tuple[SeedValue, ...]:
     periods = case.periods
-    points = []
+    seed_values = []
     for index, (_, summary) in enumerate(case.runs):
         cells_of_seed = [Result((cell.seeds[index],)) for cell in periods]
         outage = _longest_outage_in(cells_of_seed)
         if outage:
-            points.append(SeedValue(summary, outage.length_ms, is_bound=outage.harm.lasts_to_end))
+            seed_values.append(SeedValue(summary, outage.length_ms, is_bound=outage.harm.lasts_to_end))
         else:
-            points.append(SeedValue(summary, 0))
-    return tuple(points)
+            seed_values.append(SeedValue(summary, 0))
+    return tuple(seed_values)
 
 
 def _longest_outage_in(cells: Iterable[Result]) -> Unanswered | None:
@@ -202,11 +204,11 @@ def losses_in(case: Case) -> dict[Stated, list[Shown]]:
 
 def loss_value(loss: Stated, case: Case) -> Value:
     """The count of one kind of loss or doubling: `0`, `12`, `at least 12`, `12 may be` or `not checked`."""
-    points = tuple(_loss_of_seed(loss, seed) for seed in case.at_the_end.seeds)
+    seed_values = tuple(_loss_of_seed(loss, seed) for seed in case.at_the_end.seeds)
     phrases = losses_in(case).get(loss)
     if not phrases:
         is_checked = loss.kind == "doubled" or checks_losses(case.runs)
-        return Value("0", 0, points=points) if is_checked else Value("not checked")
+        return Value("0", 0, seed_values=seed_values) if is_checked else Value("not checked")
     phrase = phrases[0]
     count = phrase.total
     if phrase.harm.is_unknown:
@@ -214,14 +216,13 @@ def loss_value(loss: Stated, case: Case) -> Value:
     else:
         is_bound = phrase.harm.is_lower_bound
         text = f"at least {count:,}" if is_bound else f"{count:,}"
-        value = Value(text, count, points=points, is_bound=is_bound, is_bad=True)
+        value = Value(text, count, seed_values=seed_values, is_bound=is_bound, is_bad=True)
     return value.noted(_runs_note(phrase.runs, case))
 
 
 def _loss_of_seed(loss: Stated, seed: Seed) -> SeedValue:
-    _, summary = seed.run
     count = sum(harm.count for harm in seed.of_kinds(loss.kind) if stated_by(harm) == loss)
-    return SeedValue(summary, count)
+    return SeedValue(seed.summary, count)
 
 
 def check_value(name: str, case: Case) -> Value:

@@ -24,7 +24,9 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
     Args:
         pages: id of a run -> the address of its page, for those that have one.
     """
-    columns = [column for column in table.columns if column.metric and any(value.points for value in column.values)]
+    columns = [
+        column for column in table.columns if column.metric and any(value.seed_values for value in column.values)
+    ]
     if not columns:
         return None
     first, *others = _axes(table)
@@ -114,15 +116,17 @@ def _line(
     for index in designs:
         value, row = column.values[index], table.rows[index]
         seeds = {run.origin.run: run.plan.seed for run in row.runs}
-        for point in value.points:
-            title = f"{row.title}, seed {seeds[point.run.run]}: {_text(column, point)}"
-            page = pages.get(point.run.run, "")
-            dots.append(Dot(texts[index], point.number, title, page, not point.run.ok, point.is_bound))
+        for seed_value in value.seed_values:
+            title = f"{row.title}, seed {seeds[seed_value.summary.run]}: {_text(column, seed_value)}"
+            page = pages.get(seed_value.summary.run, "")
+            dots.append(
+                Dot(texts[index], seed_value.number, title, page, not seed_value.summary.ok, seed_value.is_bound)
+            )
         if value.number is not None:
             through[texts[index]] = value.number
     return Line(dots, through)
 
 
-def _text(column: DesignColumn, point: SeedValue) -> str:
-    text = metric_text(column.metric, point.number)
-    return f"at least {text}" if point.is_bound else text
+def _text(column: DesignColumn, seed_value: SeedValue) -> str:
+    text = metric_text(column.metric, seed_value.number)
+    return f"at least {text}" if seed_value.is_bound else text
