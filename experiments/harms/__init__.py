@@ -43,6 +43,7 @@ Finding harms:
 
 3. Give each fragment its row.
   turns.py          the rows of a run's steps, and their turns (spans.py: arithmetic on times)
+  felt_times.py     whether a fragment just before a step was felt only at that step
   attribution.py    the row in which a fragment's harm began (levels.py: whether a later step made it worse)
   ongoing.py        the later rows in which a harm goes on
 

@@ -1,26 +1,38 @@
 """Gives each fragment its row of the table, and so decides which step of the fault schedule is blamed for it.
 
 A *fragment* is some users and a time in which they were harmed. A row's *turn* lasts from its step until the next step.
-A fragment belongs to the row in whose turn users first felt it, unless one of these rules gives it to another row.
-They are tried in order, except that 2 and 3 are tried together for each row, the latest row first.
+A fragment belongs to the row in whose turn users first felt it (see `felt_times.py`), unless a rule names another row.
 
+First, for each other row from the earliest on, and for each part of the fragment:
 1. It *goes on*: its users had the same kind of harm in that row, the harm was not over, and it is no worse now.
+
+Then, for what is left, and for each other row from the latest back:
 2. It *strikes again*: that row's fault harms only now and then, as a lossy link does, and is still in force.
 3. It is a *recovery*: it directly follows a total outage of that row, which lasted into this turn.
-4. It begins after a heal, and *ends with* that row's fault, which was still in force.
-5. It *follows the heal* of that row's fault.
+
+Last, and only if it begins after a heal:
+4. It *ends with* that row's fault, which was still in force.
+5. Or else it *follows the heal* of that row's fault.
 
 So a row never gets a kind of harm, or an error, that its users first met under a later step.
 """
 
 from collections import defaultdict, deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from functools import cache
 from operator import attrgetter
 
 import numpy as np
 
 from splitbrain.experiments.harms.evidence import SLACK_NS, Evidence
+from splitbrain.experiments.harms.felt_times import (
+    AT_ONCE_NS,
+    SETTLED_NS,
+    WINDOW_NS,
+    parts_in,
+    split_at_next_step,
+    with_felt_time_corrected,
+)
 from splitbrain.experiments.harms.fragment import Fragment
 from splitbrain.experiments.harms.levels import EarlierLevel
 from splitbrain.experiments.harms.spans import length_ns, without
@@ -30,10 +42,10 @@ from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store.harms import NO_ROW
 
 RECENT = 40  # a fragment is compared with only so many of the latest fragments of each row
-AT_ONCE_NS = 500_000_000  # a harm that begins so soon after a change is no coincidence
-SETTLED_NS = 2_000_000_000  # by then, a change has had its effect
-WINDOW_NS = 5_000_000_000  # the recent past, with which a harm is compared
-NORMAL_WAIT = 90  # the percentile of the recent waits up to which a wait is normal
+LONGEST_BREAK_NS = GAP_NS  # a harm that comes back within this time was not over, here as in the search
+LEAST_LASTING_NS = 1_000_000_000  # only over so long a time can a harm be said to last as long as a fault
+NEAR_HEAL_NS = 1_000_000_000  # a harm may end so long before a heal, or begin so long after it, and still match it
+STEP_GRACE_NS = 1_000_000_000  # what follows a heal so early in a turn is blamed on the turn's step, not on the heal
 MOST_OF_A_TIME = 0.75  # the share of a time that counts as all of it
 LONGER_OUTAGE = 2  # an outage repeats an earlier one only if it is at most so many times as long
 LARGER_BURST = 4  # a burst of harmed requests repeats an earlier one only if it is at most so many times as large
@@ -43,8 +55,8 @@ def with_rows(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
     """The fragments in order of time, each with its row. A fragment whose parts belong to different rows is split."""
     in_order = []
     for fragment in fragments:
-        for part in _split_at_next_step(run, fragment):
-            in_order.append(_with_felt_time_corrected(run, part))
+        for part in split_at_next_step(run, fragment):
+            in_order.append(with_felt_time_corrected(run, part))
     in_order.sort(key=attrgetter("felt_ns"))
 
     attribution = _Attribution(run, in_order)
@@ -63,7 +75,7 @@ def pauses_with_rows(run: Evidence, pauses: Sequence[Fragment], fragments: Seque
     outages = [fragment for fragment in fragments if fragment.is_total]
     attributed = []
     for pause in pauses:
-        pause = _with_felt_time_corrected(run, pause)
+        pause = with_felt_time_corrected(run, pause)
         turn = run.facts.turns.at(pause.felt_ns)
         follows_heal = pause.begins_with_heal or turn.is_of_heal
         overlaps_outage_of_row = any(outage.row == pause.row and pause.span.cut(*outage.span) for outage in outages)
@@ -88,58 +100,6 @@ def _is_like_outages(outage: Fragment, earlier: Sequence[Fragment]) -> bool:
     """Whether an outage is short enough to repeat the longest total outage among some earlier fragments."""
     longest_ns = max((length_ns(other.spans) for other in earlier if other.is_total), default=0)
     return length_ns(outage.spans) <= LONGER_OUTAGE * longest_ns
-
-
-def _split_at_next_step(run: Evidence, fragment: Fragment) -> Iterator[Fragment]:
-    """A fragment, with its last failures split off and felt at the next step if their errors came only after that."""
-    next_step_ns = run.facts.turns.at(fragment.felt_ns).span.end_ns
-    is_last_turn = next_step_ns == run.facts.span.end_ns
-    if fragment.slot != "failed" or fragment.is_total or is_last_turn:
-        yield fragment
-        return
-    failed = run.rows.where(fragment.harmed)
-    # A timeout comes long after its reason, so one that fires after the next step is not blamed on that step.
-    is_timeout = np.array([not error or error.endswith("timed-out") for error in run.facts.errors])
-    is_of_this_turn = (failed.ended_ns < next_step_ns) | is_timeout[failed.errors]
-    last_due_ns = failed.due_ns[is_of_this_turn].max(initial=-1)
-    later_due_ns = failed.due_ns[failed.due_ns > last_due_ns]
-    if not len(later_due_ns):
-        yield fragment
-    elif not is_of_this_turn.any():
-        yield fragment._replace(felt_ns=next_step_ns)
-    else:
-        begin_ns, end_ns = fragment.span
-        split_ns = int(later_due_ns[0])
-        yield from _cut(run, fragment, [Span(begin_ns, split_ns)])
-        yield from _cut(run, fragment._replace(felt_ns=next_step_ns), [Span(split_ns, end_ns)])
-
-
-def _with_felt_time_corrected(run: Evidence, fragment: Fragment) -> Fragment:
-    """A fragment, felt only at the next step if that step caught its requests in flight.
-
-    That is so if they were all still open at the step, and had not yet waited longer than was normal by then.
-    """
-    turn_span = run.facts.turns.at(fragment.felt_ns).span
-    next_step_ns = turn_span.end_ns
-    if fragment.felt_ns < turn_span.begin_ns + SETTLED_NS or next_step_ns == run.facts.span.end_ns:
-        return fragment
-    recent = run.rows.where(run.rows.of(fragment.users, Span(fragment.felt_ns - WINDOW_NS, fragment.span.begin_ns)))
-    waits_ns = recent.waits_ns[(recent.answered > 0) & (recent.ended_ns <= fragment.felt_ns)]
-    normal_wait_ns = np.percentile(waits_ns, NORMAL_WAIT) if len(waits_ns) else 0
-    overdue_ns = fragment.felt_ns + max(AT_ONCE_NS, normal_wait_ns)
-    first_ended_or_overdue_ns = run.rows.ended_ns[fragment.harmed].min(initial=int(overdue_ns))
-    if first_ended_or_overdue_ns >= next_step_ns:
-        return fragment._replace(felt_ns=next_step_ns)
-    return fragment
-
-
-def _cut(run: Evidence, fragment: Fragment, spans: Sequence[Span]) -> Iterator[Fragment]:
-    """A smaller fragment for each span in which any of a fragment's harmed requests were due."""
-    due_ns = run.rows.due_ns[fragment.harmed]
-    for span in spans:
-        harmed = fragment.harmed[(span.begin_ns <= due_ns) & (due_ns < span.end_ns)]
-        if len(harmed):
-            yield fragment._replace(spans=(span,), harmed=harmed, felt_ns=max(fragment.felt_ns, span.begin_ns))
 
 
 def _without_slivers(spans: Sequence[Span]) -> list[Span]:
@@ -176,8 +136,8 @@ class _Attribution:
             if going_on == [fragment.span]:
                 return [fragment._replace(row=row)]
             if going_on:
-                parts = list(_cut(self._run, fragment._replace(row=row), going_on))
-                for worse_part in _cut(self._run, fragment, without(fragment.span, going_on)):
+                parts = list(parts_in(self._run, fragment._replace(row=row), going_on))
+                for worse_part in parts_in(self._run, fragment, without(fragment.span, going_on)):
                     parts += self._attributed_parts(worse_part, other_rows[index + 1 :])
                 return parts
         return [self._attributed_whole(fragment, other_rows)]
@@ -187,38 +147,56 @@ class _Attribution:
         for row in reversed(other_rows):
             if self._strikes_again(fragment, row) or self._is_recovery(fragment, row):
                 return fragment._replace(row=row)
-        healed_row = self._row_just_healed(fragment) if other_rows else NO_ROW
-        if healed_row != NO_ROW or self._turns.is_healed(fragment.row, fragment.felt_ns):
-            for row in reversed(self._turns.numbers):
-                if self._ends_with(fragment, row):
-                    return fragment._replace(row=row)
-        if healed_row != NO_ROW:
-            return fragment._replace(row=healed_row, begins_with_heal=True)
+
+        just_healed_row = self._row_just_healed(fragment) if other_rows else NO_ROW
+        follows_heal = just_healed_row != NO_ROW
+        begins_after_heal = follows_heal or self._turns.is_healed(fragment.row, fragment.felt_ns)
+        if not begins_after_heal:
+            return fragment
+        for row in reversed(self._turns.numbers):
+            if self._ends_with(fragment, row):
+                return fragment._replace(row=row)
+        if follows_heal:
+            return fragment._replace(row=just_healed_row, begins_with_heal=True)
         return fragment
 
     # The rules. Each takes a fragment that has the row of its turn, and asks whether it belongs to `row` instead.
 
     def _times_going_on(self, fragment: Fragment, row: int) -> list[Span]:
-        """Rule 1: the times in which the fragment continues a harm of the row without a gap, and is no worse."""
+        """Rule 1: the times in which the fragment continues a harm of the row that was not over, and is no worse."""
         earlier = self._of_same_kind(fragment, row)
         if not earlier:
             return []
-        if self._begins_with_turn(fragment) and self._takes_over_from(fragment, row):
-            return []
+
+        # Was the earlier harm over? Either a heal shows that, or the requests in the gap between the two do.
         gap = Span(max(other.span.end_ns for other in earlier), fragment.span.begin_ns)
-        if self._turns.is_healed(row, fragment.felt_ns) and length_ns([gap]) > GAP_NS:
+        if self._was_ended_by_heal(fragment, row, gap):
             return []
         level = EarlierLevel(self._run, self._marked(fragment.criterion), fragment, earlier)
-        if not level.may_leave(self._unharmed_times(fragment, gap)):
-            return []  # so many requests fared well in between that the earlier harm was over
+        if level.was_over_in(self._unharmed_times(fragment, gap)):
+            return []
+
+        return self._times_no_worse(fragment, level)
+
+    def _was_ended_by_heal(self, fragment: Fragment, row: int, gap: Span) -> bool:
+        """Whether the row's harm ended with its heal: the next step took over at once, or a long gap followed."""
+        if self._begins_with_turn(fragment) and self._takes_over_from(fragment, row):
+            return True
+        return self._turns.is_healed(row, fragment.felt_ns) and length_ns([gap]) > LONGEST_BREAK_NS
+
+    def _times_no_worse(self, fragment: Fragment, level: EarlierLevel) -> list[Span]:
+        """The times in which the fragment is no worse than an earlier harm: its whole span, parts of it, or none."""
         if fragment.is_total:
-            goes_on = _repeats_earlier_pauses(self._run, fragment) and not self._begins_with_turn(fragment)
-            return [fragment.span] if goes_on else []
+            # An outage is never divided. It is no worse only if such pauses were common, and the step did not begin it.
+            is_one_more_pause = _repeats_earlier_pauses(self._run, fragment) and not self._begins_with_turn(fragment)
+            return [fragment.span] if is_one_more_pause else []
+
         worse_times = level.worse_times(self._throughput)
-        if length_ns(worse_times) >= MOST_OF_A_TIME * length_ns(fragment.spans):
+        is_worse_throughout = length_ns(worse_times) >= MOST_OF_A_TIME * length_ns(fragment.spans)
+        if is_worse_throughout:
             return []
         if not worse_times:
-            return [fragment.span]
+            return [fragment.span]  # however short it is: only what a division leaves can be a sliver
         return _without_slivers(without(fragment.span, worse_times))
 
     def _unharmed_times(self, fragment: Fragment, gap: Span) -> list[Span]:
@@ -235,7 +213,7 @@ class _Attribution:
         turns, felt_ns = self._turns, fragment.felt_ns
         if not turns.is_intermittent(row, felt_ns) or turns.is_intermittent(fragment.row, felt_ns):
             return False
-        if self._begins_with_turn(fragment) or self._is_harming(fragment, fragment.row, felt_ns - GAP_NS):
+        if self._begins_with_turn(fragment) or self._is_harming(fragment, fragment.row, felt_ns - LONGEST_BREAK_NS):
             return False
         return self._is_like(fragment, self._of_same_kind(fragment, row))
 
@@ -246,7 +224,7 @@ class _Attribution:
         """
         if fragment.slot == "stale":
             return False
-        just_after_ns = min(fragment.span.end_ns + GAP_NS, self._end_ns - 1)
+        just_after_ns = min(fragment.span.end_ns + NEAR_HEAL_NS, self._end_ns - 1)
         ends_with_its_fault = self._turns.is_healed(fragment.row, just_after_ns)
         if ends_with_its_fault and self._takes_over_from(fragment, row):
             return False
@@ -267,17 +245,26 @@ class _Attribution:
             return False
         heal_ns = in_force.end_ns
         begin_ns, end_ns = fragment.span
-        if not begin_ns + GAP_NS <= heal_ns < self._end_ns or abs(end_ns - heal_ns) > AT_ONCE_NS:
-            return False
-        alike = (other for other in self._fragments if other.slot == fragment.slot and other.users & fragment.users)
-        comes_back = any(other.span.cut(end_ns + AT_ONCE_NS, end_ns + GAP_NS) for other in alike)
-        return not comes_back
+        is_ever_healed = heal_ns < self._end_ns
+        is_long_enough = heal_ns - begin_ns >= LEAST_LASTING_NS
+        ends_at_heal = abs(end_ns - heal_ns) <= AT_ONCE_NS
+        return is_ever_healed and is_long_enough and ends_at_heal and not self._comes_back(fragment)
+
+    def _comes_back(self, fragment: Fragment) -> bool:
+        """Whether any of the fragment's users have a harm of its slot again after only a short break."""
+        end_ns = fragment.span.end_ns
+        soon_after = Span(end_ns + AT_ONCE_NS, end_ns + LONGEST_BREAK_NS)
+        for other in self._fragments:
+            is_alike = other.slot == fragment.slot and not other.users.isdisjoint(fragment.users)
+            if is_alike and other.span.cut(*soon_after) > 0:
+                return True
+        return False
 
     def _row_just_healed(self, fragment: Fragment) -> int:
         """Rule 5: the row whose heal the fragment follows. NO_ROW if there is none, or another row was harming."""
         step_ns = self._turns.at(fragment.felt_ns).span.begin_ns
-        # A heal in the first second of a turn does not count: what follows it is blamed on the turn's step.
-        since_ns = max(step_ns + GAP_NS, fragment.felt_ns - SETTLED_NS)
+        # A heal counts if it came after the step's grace period, and so recently that it can still have an effect.
+        since_ns = max(step_ns + STEP_GRACE_NS, fragment.felt_ns - SETTLED_NS)
         healed_row = self._turns.last_healed(Span(since_ns, fragment.felt_ns + SLACK_NS))
         if any(self._is_harming(fragment, row, since_ns) for row in self._recent_by_row if row != healed_row):
             return NO_ROW
@@ -316,6 +303,7 @@ class _Attribution:
         return any(other.span.end_ns > since_ns for other in self._earlier(fragment, row))
 
     def _begins_with_turn(self, fragment: Fragment) -> bool:
+        """Whether users felt the fragment at once after the step or the heal that began its turn."""
         return fragment.felt_ns - self._turns.at(fragment.felt_ns).span.begin_ns < AT_ONCE_NS
 
     def _takes_over_from(self, fragment: Fragment, row: int) -> bool:
@@ -325,13 +313,13 @@ class _Attribution:
         current_faults = self._turns.last_in_force(fragment.row, felt_ns)
         if earlier_faults is None or current_faults is None:
             return False
-        begins_at_heal = -SLACK_NS <= begin_ns - earlier_faults.end_ns <= GAP_NS
+        begins_at_heal = -SLACK_NS <= begin_ns - earlier_faults.end_ns <= NEAR_HEAL_NS
         if not begins_at_heal:
             return False
         if fragment.slot == "stale":  # a write stays missing until it is repaired
             return False
         remaining_ns = min(current_faults.end_ns, self._turns.at(felt_ns).span.end_ns) - begin_ns
-        return remaining_ns >= GAP_NS and length_ns(fragment.spans) >= MOST_OF_A_TIME * remaining_ns
+        return remaining_ns >= LEAST_LASTING_NS and length_ns(fragment.spans) >= MOST_OF_A_TIME * remaining_ns
 
     def _size(self, fragment: Fragment) -> float:
         """The number of a fragment's harmed requests, or the sum of their latencies in ns if they are slow."""

@@ -32,21 +32,25 @@ class EarlierLevel:
         self._requests = run.rows
         self._marked = marked
         self._fragment = fragment
-        self._is_closed = run.facts.is_closed(fragment.users)
-        self._time = self._settled_time(earlier)
-        self._before = run.rows.of(fragment.users, self._time)
+        self._is_closed_loop = run.facts.is_closed(fragment.users)
+        self._time_before = self._settled_time(earlier)
+        self._rows_before = run.rows.of(fragment.users, self._time_before)
 
-    def may_leave(self, gaps: Sequence[Span]) -> bool:
-        """Whether a harm of this level may leave such gaps, with no harmed request in them, by chance."""
+    def was_over_in(self, gaps: Sequence[Span]) -> bool:
+        """Whether the earlier harm was over in some gaps, which have no harmed request.
+
+        A harm that hits only a share of the requests leaves short gaps by chance. It was over only if more requests
+        fared well in the gaps than chance explains at its level.
+        """
         unharmed = sum(self._marked.tally(self._requests.of(self._fragment.users, gap)).judged for gap in gaps)
-        return is_gap_by_chance(self._marked.tally(self._before), int(unharmed))
+        return not is_gap_by_chance(self._marked.tally(self._rows_before), int(unharmed))
 
     def worse_times(self, throughput: Throughput) -> list[Span]:
         """When the fragment harms clearly more requests, makes them clearly slower, or leaves clearly fewer answers."""
         times = self._times_with_more(self._marked)
         if self._fragment.slot == "slow":
             times += self._times_with_more(self._slower())
-        if self._is_closed and self._fragment.slot != "stale":
+        if self._is_closed_loop and self._fragment.slot != "stale":
             times += self._times_with_fewer_answers(throughput)
         # Any harm has brief peaks. Only one that follows the step says something about it.
         first_second_ns = self._fragment.span.begin_ns + GAP_NS
@@ -68,15 +72,15 @@ class EarlierLevel:
     def _slower(self) -> Marked:
         """The answers that took clearly longer than most slow ones did before."""
         slow, waits_ns = self._marked.harmed, self._requests.waits_ns
-        slow_before = self._before[slow[self._before] > 0]
+        slow_before = self._rows_before[slow[self._rows_before] > 0]
         limit_ns = WORSE * np.percentile(waits_ns[slow_before], UPPER_QUARTILE)
         return Marked(np.where(waits_ns > limit_ns, slow, 0), self._marked.judged)
 
     def _times_with_fewer_answers(self, throughput: Throughput) -> list[Span]:
         """When a closed loop's throughput is clearly lower than before."""
         users = self._fragment.users
-        before_ops_s = throughput.ops_s(users, [self._time])
-        before_s = length_ns([self._time]) / 1e9
+        before_ops_s = throughput.ops_s(users, [self._time_before])
+        before_s = length_ns([self._time_before]) / 1e9
         if not before_ops_s:
             return []
 
@@ -98,7 +102,7 @@ class EarlierLevel:
 
     def _times_with_more(self, marked: Marked) -> list[Span]:
         """When a clearly larger share of the requests is marked than before."""
-        level = marked.tally(self._before)
+        level = marked.tally(self._rows_before)
         span = self._fragment.span
         due = self._requests.of(self._fragment.users, span)
         expected = np.full(len(due), np.clip(level.share, RAREST, 1 - RAREST))
