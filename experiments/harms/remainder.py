@@ -23,6 +23,11 @@ class Remainder:
     """The requests that no harm has taken yet.
 
     A harm takes a span of its users' time, with all requests of its kind that were due in it. So none is in two harms.
+
+    Attributes:
+        marked: for each request row, how many of its requests are still harmed, and how many could have been. `take`
+            and `remove` set both counts to 0 in place, so whoever holds these arrays sees the change at once.
+        taken: the fragments found so far, by this criterion and the earlier ones.
     """
 
     def __init__(self, run: Evidence, criterion: Criterion, is_searched: Mask, taken: list[Taken]) -> None:
@@ -67,11 +72,12 @@ class Remainder:
         return Span(begin_ns, end_ns)
 
     def take(self, fragment: Fragment, due: Span) -> None:
+        """Records a fragment, and unmarks all requests of its users that were due in a span."""
         self.taken.append(Taken(fragment, due))
         self._occupy(fragment.users, due)
 
     def remove(self, users: UserSet, span: Span) -> None:
-        """Leaves the requests that were due in a span out of the further search."""
+        """Unmarks the requests that were due in a span, which leaves them out of the further search."""
         due = self._rows.of(users, span)
         self.marked.harmed[due] = 0
         self.marked.judged[due] = 0

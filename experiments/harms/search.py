@@ -7,6 +7,12 @@ workload from one region. A *stretch* is a series of consecutive requests of whi
 The search begins with all users of a workload. Then each region, function and group is searched alone, since many
 unharmed users can hide a few harmed ones. Each stretch is a *candidate*. It is dropped, or split into smaller
 candidates, or recorded as a *fragment*: a piece of harm with one set of users and one span of time.
+
+Three words describe a request:
+  harmed   it shows the harm that the criterion looks for (`Criterion.signs`).
+  marked   it is harmed and still in the remainder. The search sees only these, and recording a fragment unmarks them.
+  counted  it is harmed and adds to the size of a fragment (`Criterion.mark`). Nearly all harmed requests do. The
+           exception is a slow refusal in a closed loop, which shows slowness but is no slow answer.
 """
 
 from collections.abc import Iterable
@@ -78,7 +84,11 @@ def callers(run: Evidence, counts: Column) -> list[UserSet]:
 
 
 class _Search:
-    """The search of one run by one criterion. It records each fragment that it finds in the remainder."""
+    """The search of one run by one criterion.
+
+    Its only changing state is the remainder, which only `_record` changes. That alters `Remainder.marked` in place, so
+    a tally or a candidate from before a call of any `_record...` method may be out of date after it.
+    """
 
     def __init__(self, run: Evidence, baseline: Baseline, remainder: Remainder) -> None:
         self._run = run
@@ -89,29 +99,35 @@ class _Search:
         self._criterion = remainder.criterion
         self._significance = Significance(run, baseline, self._criterion)
         self._outages = OutageSearch(run, baseline, remainder)
-        # Some requests reveal a harm without counting towards it, such as slow refusals. These two leave them out.
         self._is_counted = self._criterion.mark(run).harmed > 0
+        # These have only the baseline's counted requests, since a fragment's own are compared with them.
         self._usual_tallies = tallies_of(baseline.usual, self._criterion.mark(baseline.usual), slice(None))
 
     def search_workload(self, everyone: UserSet) -> None:
         """Searches all users of a workload together, and then each of their regions, functions and groups."""
-        marked = self._remainder.marked
-        harmed_rows = np.flatnonzero(marked.harmed)
+        initially_marked_rows = np.flatnonzero(self._remainder.marked.harmed)
         for users in (everyone, *subsets_of(self._facts, everyone)):
-            # Each recorded fragment unmarks its requests, so the tallies are taken anew.
-            tallies = tallies_of(self._run, marked, harmed_rows)
-            if not tallies.of(users).harmed:
-                continue
-            pending = self._candidates(users, [self._facts.span])
-            while pending:
-                candidate = pending.pop(0)
-                pending = self._examine(candidate) + pending
+            still_marked = tallies_of(self._run, self._remainder.marked, initially_marked_rows)
+            if still_marked.of(users).harmed:
+                self._search_users(users)
+
+    def _search_users(self, users: UserSet) -> None:
+        """Examines each candidate of some users, and all that it is split into, before the next one."""
+        pending = self._candidates(users, [self._facts.span])
+        while pending:
+            candidate = pending.pop(0)
+            pending = self._examine(candidate) + pending
 
     def _examine(self, candidate: _Candidate) -> list[_Candidate]:
-        """Drops, splits or records a candidate. Returns the smaller candidates that are still to examine."""
+        """Drops, splits or records a candidate. Returns the smaller candidates that are still to examine.
+
+        Each of those has fewer users (its span may then be longer), or the same users and a shorter span. Neither can
+        shrink for ever, so the search ends. A new way to split must keep to this.
+        """
         users, span = candidate.users, candidate.span
 
         # Fragments that were recorded after this candidate was found may have taken some of its time.
+        # Shrinks the span, by the time taken.
         free_spans = self._remainder.free_parts(users, span)
         if free_spans != [span]:
             return self._narrowed(candidate, free_spans)
@@ -120,21 +136,25 @@ class _Search:
             return []
 
         # If some regions or functions were spared, they and the others are searched separately.
+        # Shrinks the users: some are always hit, since the candidate has marked requests.
         hit = self._hit_users(candidate)
         if hit != users:
             return self._candidates_near(candidate, hit) + self._candidates_near(candidate, users - hit)
 
         # If some users got no answer for longer than the others, their outage is recorded first, so it stays whole.
+        # Shrinks the users: such an outage is of some of them, never of all.
         if outage := self._outages.longer_of_some(users, span):
             self._record_outage(outage)
             return self._candidates(outage.users, [span]) + self._candidates(users - outage.users, [span])
 
         # If most harmed requests waited in one outage, it is recorded, and the time around it is examined again.
+        # Shrinks the span: the outage has some of the candidate's requests, so the two overlap.
         if outage := self._outages.of_most(users, span):
             self._record_outage(outage)
             return self._narrowed(candidate, without(span, [outage.due]))
 
         # A later fault or heal may begin another harm, so the span is cut there.
+        # Shrinks the span: each change lies strictly inside it.
         felt_span = Span(self._first_felt_ns(users, span), span.end_ns)
         if changes_ns := self._facts.turns.changes_ns(felt_span):
             edges_ns = [span.begin_ns, *changes_ns, span.end_ns]
@@ -144,7 +164,7 @@ class _Search:
         return []
 
     def _is_harm(self, candidate: _Candidate) -> bool:
-        """Whether a candidate still has harmed requests, and more of them than chance explains."""
+        """Whether a candidate still has marked requests, and more of them than chance explains."""
         if not len(self._remainder.harmed(candidate.users, candidate.span)):
             return False
         if candidate.is_proven:
@@ -214,8 +234,8 @@ class _Search:
         It ends when their throughput is back. If that was never low, it ends with the last harmed request.
         """
         stretch_rows = due_rows[stretch.first : stretch.stop]
-        is_harmed = self._remainder.marked.harmed[stretch_rows] > 0
-        harmed = self._rows.where(stretch_rows[is_harmed])
+        is_marked = self._remainder.marked.harmed[stretch_rows] > 0
+        harmed = self._rows.where(stretch_rows[is_marked])
         begin_ns = int(harmed.due_ns[0])
         all_sent_ns = int(harmed.due_ns[-1]) + self._facts.step_ns
         all_ended_ns = int(harmed.ended_ns.max(initial=all_sent_ns))
@@ -236,7 +256,7 @@ class _Search:
         overdue_ns = int(first_harmed.due_ns[0]) + self._baseline.usual_wait_ns(first_harmed.users) + SLACK_NS
         return min(int(first_harmed.ended_ns[0]), overdue_ns)
 
-    # Recording fragments. Only these methods change the remainder.
+    # Recording fragments. These methods change the remainder, all through `_record`.
 
     def _record_partial_harm(self, users: UserSet, span: Span) -> None:
         """Records a span in which some requests were harmed and others were not."""
@@ -250,7 +270,7 @@ class _Search:
         self._record(outage.users, outage.due, unanswered=outage.unanswered)
 
     def _record(self, users: UserSet, due: Span, *, unanswered: Span | None = None) -> None:
-        """Makes a fragment of the requests that were due in a span, and takes them out of the remainder.
+        """Unmarks the requests that were due in a span, and makes a fragment of the counted ones, if there are any.
 
         Args:
             unanswered: the time without any answer, if the fragment is a total outage.
