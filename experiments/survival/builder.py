@@ -45,6 +45,13 @@ class _CellRun(NamedTuple):
     summary: Summary
 
 
+class _RowRuns(NamedTuple):
+    """The runs of one scenario, which make one row."""
+
+    plans: list[Plan]
+    by_design: dict[str, _RunsByPlace]
+
+
 def survival_of(runs: Iterable[Run]) -> Survival | None:
     """The table of one experiment's runs; None unless they ran under several scenarios, or at several places."""
     runs = sorted(runs, key=_order_in_file)
@@ -88,7 +95,7 @@ def table_of(designs: _RunsByDesign) -> Survival:
                 baselines[design].append((plan, summary))
             elif scenario := scenario_of(plan):
                 cell_runs.append(_CellRun(scenario, design, plan, summary))
-    calm_row, failure_rows = _rows(cell_runs, baselines)
+    calm_row, failure_rows = _rows(cell_runs, list(designs), baselines)
     any_scenario_by_design = {run.design: run.scenario for run in cell_runs}
     return Survival(
         designs=tuple(designs),
@@ -101,32 +108,74 @@ def table_of(designs: _RunsByDesign) -> Survival:
     )
 
 
-def _rows(cell_runs: Sequence[_CellRun], baselines: _RunsByDesign) -> tuple[Scenario | None, tuple[Scenario, ...]]:
-    """The row without faults, if there is one, and the other rows in the order of the file."""
-    scenarios: dict[str, ScenarioPlan] = {}
-    plans_by_scenario: dict[str, list[Plan]] = {}
-    cells: dict[tuple[str, str], _RunsByPlace] = {}  # by scenario and design
-    for scenario, design, plan, summary in sorted(cell_runs, key=lambda run: (run.scenario.row, run.plan.place)):
-        scenarios.setdefault(scenario.name, scenario)
-        plans_by_scenario.setdefault(scenario.name, []).append(plan)
-        runs_by_place = cells.setdefault((scenario.name, design), {})
-        runs_by_place.setdefault(scenario.place, []).append((plan, summary))
-    calm_name = next((name for name, scenario in scenarios.items() if scenario.is_calm), "")
-    why_not = {(lacking.name, run.design): lacking.why for run in cell_runs for lacking in run.scenario.left_out}
+def _rows(
+    cell_runs: Sequence[_CellRun], designs: Sequence[str], baselines: _RunsByDesign
+) -> tuple[Scenario | None, tuple[Scenario, ...]]:
+    """The row without faults, if there is one, and the other rows in the order of the file.
 
-    def outcome_of(name: str, design: str) -> Outcome:
-        if (name, design) not in cells:
-            return Outcome(why_not=why_not.get((name, design), "this design has no run of that scenario"))
-        if name == calm_name:
-            return _outcome(cells[name, design], calm_runs=())
-        in_calm_row = cells.get((calm_name, design), {}).get("", [])  # a calm scenario has no places
-        return _outcome(cells[name, design], calm_runs=[*in_calm_row, *baselines[design]])
+    Args:
+        designs: the columns, in order.
+        baselines: each design's calm runs that are in no row.
+    """
+    in_order = sorted(cell_runs, key=lambda run: (run.scenario.row, run.plan.place))
+    runs_by_scenario = _grouped_by_scenario(in_order)
+    calm_name = _calm_scenario_name(in_order)
+    why_not = _reasons_for_no_run(cell_runs)
+    titles = _distinct_titles({name: row_runs.plans for name, row_runs in runs_by_scenario.items()})
 
     rows = {}
-    for name, title in _distinct_titles(plans_by_scenario).items():
-        rows[name] = Scenario(name, title, tuple(outcome_of(name, design) for design in baselines))
+    for name, row_runs in runs_by_scenario.items():
+        outcomes = []
+        for design in designs:
+            if design not in row_runs.by_design:
+                outcome = Outcome(why_not=why_not.get((name, design), "this design has no run of that scenario"))
+            elif name == calm_name:
+                outcome = _outcome(row_runs.by_design[design], calm_runs=())
+            else:
+                calm_runs = [*_runs_in_calm_row(runs_by_scenario.get(calm_name), design), *baselines[design]]
+                outcome = _outcome(row_runs.by_design[design], calm_runs)
+            outcomes.append(outcome)
+        rows[name] = Scenario(name, titles[name], tuple(outcomes))
     calm_row = rows.pop(calm_name, None)
     return calm_row, tuple(rows.values())
+
+
+def _grouped_by_scenario(cell_runs: Sequence[_CellRun]) -> dict[str, _RowRuns]:
+    """The runs of each scenario, by its name. Scenarios, places and runs keep the order in which they come."""
+    runs_by_scenario: dict[str, _RowRuns] = {}
+    for scenario, design, plan, summary in cell_runs:
+        row_runs = runs_by_scenario.setdefault(scenario.name, _RowRuns(plans=[], by_design={}))
+        row_runs.plans.append(plan)
+        runs_by_place = row_runs.by_design.setdefault(design, {})
+        runs_by_place.setdefault(scenario.place, []).append((plan, summary))
+    return runs_by_scenario
+
+
+def _calm_scenario_name(cell_runs: Sequence[_CellRun]) -> str:
+    """The name of the first scenario without faults; empty if there is none. A scenario's first run decides for it."""
+    seen_names = set()
+    for run in cell_runs:
+        if run.scenario.is_calm and run.scenario.name not in seen_names:
+            return run.scenario.name
+        seen_names.add(run.scenario.name)
+    return ""
+
+
+def _runs_in_calm_row(calm_row: _RowRuns | None, design: str) -> list[Run]:
+    """A design's runs in the row without faults, if the table has that row."""
+    if calm_row is None:
+        return []
+    runs_by_place = calm_row.by_design.get(design, {})
+    return runs_by_place.get("", [])  # a calm scenario has no places
+
+
+def _reasons_for_no_run(cell_runs: Sequence[_CellRun]) -> dict[tuple[str, str], str]:
+    """Why a scenario was left out for a design, by the names of the scenario and the design."""
+    reasons = {}
+    for run in cell_runs:
+        for lacking in run.scenario.left_out:
+            reasons[lacking.name, run.design] = lacking.why
+    return reasons
 
 
 def _distinct_titles(plans_by_scenario: Mapping[str, Sequence[Plan]]) -> dict[str, str]:
@@ -202,10 +251,20 @@ def _downtime_ms(run: Run, calm: Run | None) -> float | None:
     if has_hit_nothing and not added_ms:
         return None
     measured_ms = _measured_ns(plan) / 1e6
-    is_always_down = calm and not any(is_longer(measured_ms, usual_ms) for _, usual_ms in downtimes)
-    if is_always_down and not is_longer(added_ms, 0):
+    is_down_without_faults = calm and all(_is_nearly_all(usual_ms, measured_ms) for _, usual_ms in downtimes)
+    if is_down_without_faults and _is_negligible(added_ms):
         return None
     return added_ms
+
+
+def _is_nearly_all(downtime_ms: float, measured_ms: float) -> bool:
+    """Whether a downtime fills the measured time, within the tolerance by which the table calls two times alike."""
+    return not is_longer(measured_ms, downtime_ms)
+
+
+def _is_negligible(downtime_ms: float) -> bool:
+    """Whether a downtime is too short for the table to tell it from none."""
+    return not is_longer(downtime_ms, 0)
 
 
 def _downtimes_by_users(run: Run, calm: Run | None) -> Iterator[tuple[float, float]]:
