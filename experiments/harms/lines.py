@@ -23,7 +23,7 @@ from splitbrain.experiments.harms.layout import (
 )
 from splitbrain.experiments.harms.marks import coloured, legend_lines
 from splitbrain.experiments.harms.result import Result
-from splitbrain.experiments.harms.statements import Statement, captioned, uncaptioned_failures
+from splitbrain.experiments.harms.statements import Statement, captioned, has_failure_total
 from splitbrain.experiments.harms.table import HarmCell, HarmRow, HarmTable
 
 if TYPE_CHECKING:
@@ -127,7 +127,7 @@ def _has_uncaptioned_failures(rows: Sequence[HarmRow]) -> bool:
     """Whether any cell has more failures than a caption states, so that their total follows it in brackets."""
     for row in rows:
         for cell in row.cells:
-            if cell.result and any(uncaptioned_failures(cell.result, shown) for shown in captioned(cell.result)):
+            if cell.result and has_failure_total(cell.result):
                 return True
     return False
 

@@ -5,7 +5,20 @@ a `Result` holds the `Seed` of every run. A *topic* is what one phrase of the ce
 or the time without answers, and a `Shown` holds the harms of one topic in one run. Failed checks, and lost or doubled
 writes, are *grave*: they are worse than any harm to requests, and have no time at which they began.
 
-The functions below `Result` each select one part of the runs, such as the time before the faults.
+The functions below `Result` each select one part of the runs. *Usual* harms are those that are there without any fault,
+and *added* harms are the others. `outages` are what the cluster lacked, such as a leader.
+
+  function         harms to requests              grave harms      outages                  servers that ended
+  at_the_start     before the first answer        none             none                     none
+  before_faults    usual                          none             only in faultless runs   not under a fault
+  under_step       added, begun in that step      none             of that step             in that step
+  without_step     added, but in no step          none             of no step               in no step
+  under_all_steps  added                          none             all                      under a fault
+  whole            added                          added            all                      under a fault
+  at_the_end       none                           usual and added  none                     none
+  without_faults   usual and added                usual and added  all                      all
+
+So `before_faults` is one part of any run, while `without_faults` is for the runs of a scenario that has no faults.
 """
 
 from collections.abc import Hashable, Iterable, Sequence
@@ -28,6 +41,7 @@ Aspect: TypeAlias = Kind | Literal["outage"]
 
 # The order of the phrases in a cell.
 ORDER: tuple[Topic, ...] = ("check", "lost", "doubled", "failed", "outage", "refused", "stale", "slow")
+IN_OUTAGES = 0.75  # if this share of a cell's failures is in its time without answers, one phrase states both
 
 
 @dataclass(frozen=True)
@@ -55,31 +69,68 @@ class Result:
         for seed in self.seeds:
             for topic_key, shown in topics_of(seed).items():
                 runs_by_topic.setdefault(topic_key, []).append(shown)
-        representatives = [self._representative(in_runs) for in_runs in runs_by_topic.values()]
+        representatives = []
+        for in_runs in runs_by_topic.values():
+            representative = self._representative(in_runs)
+            if len(in_runs) < len(self.seeds):  # otherwise `runs` stays 0: see `is_in_every_run`
+                representative = representative._replace(runs=len(in_runs))
+            representatives.append(representative)
         return sorted(representatives, key=lambda shown: (shown.harm.is_unknown, ORDER.index(shown.topic)))
 
     def _representative(self, in_runs: Sequence[Shown]) -> Shown:
         """Chooses the run whose figures the cell states for a topic. `in_runs` has the topic in each run that has it.
 
-        That is the typical run. For a grave topic, or one that the typical run lacks, it is the run with the median.
+        1. For a time without answers that only some runs have, it is the run with the median length.
+        2. For any other topic of requests, it is the typical run, if that has the topic.
+        3. Otherwise, and so for every grave topic, it is the run with the median count.
         """
-        is_in_every_run = len(in_runs) == len(self.seeds)
+        topic = in_runs[0].topic
         middle = len(in_runs) // 2
-        median_by_count = sorted(in_runs, key=lambda shown: shown.total)[middle]
-        topic = median_by_count.topic
-
-        if topic == "outage" and not is_in_every_run:
+        if topic == "outage" and len(in_runs) < len(self.seeds):
             # The typical run may show a part of its outage as slowness, so the median length is the better figure.
-            chosen = sorted(in_runs, key=lambda shown: shown.harm.length_ms or 0)[middle]
-        elif topic in GRAVE:
-            chosen = median_by_count
-        else:
-            in_typical_run = [shown for shown in in_runs if shown.seed is self.typical]
-            chosen = in_typical_run[0] if in_typical_run else median_by_count
+            return sorted(in_runs, key=lambda shown: shown.harm.length_ms or 0)[middle]
+        if topic not in GRAVE:
+            for shown in in_runs:
+                if shown.seed is self.typical:
+                    return shown
+        return sorted(in_runs, key=lambda shown: shown.total)[middle]
 
-        if is_in_every_run:
-            return chosen
-        return chosen._replace(runs=len(in_runs))
+    @staticmethod
+    def is_in_every_run(shown: Shown) -> bool:
+        """Whether all runs have one of the cell's topics. `Shown.runs` is then 0, and otherwise their number."""
+        return shown.runs == 0
+
+    @cached_property
+    def absorbed_failures(self) -> Shown | None:
+        """The cell's failures, if most of them are in its time without answers, whose phrase then counts them.
+
+        Absorbed:      `no answers for 2 s (74 failed)`
+        Not absorbed:  `8% fail for 9 s (74 failed); no answers for 2 s`
+        """
+        outage = self.on("outage")
+        failures = self.on("failed")
+        if outage is None or failures is None:
+            return None
+        # An outage of only some runs must not count the failures of other runs.
+        are_in_as_many_runs = outage.runs == failures.runs
+        are_from_one_run = outage.seed is failures.seed
+        may_count_failures = self.is_in_every_run(outage) or are_in_as_many_runs or are_from_one_run
+        if not may_count_failures:
+            return None
+        outage_users = {group for clause in outage.clauses for group in clause.users}
+        failed_in_outage = 0
+        for harm in failures.harms:
+            if harm.is_total and outage_users.issuperset(harm.users):
+                failed_in_outage += harm.count
+        return failures if failed_in_outage >= IN_OUTAGES * failures.total else None
+
+    @property
+    def with_own_phrase(self) -> list[Shown]:
+        """The cell's topics in order, without the failures if the time without answers absorbs them."""
+        topics = list(self.shown)
+        if self.absorbed_failures:
+            topics.remove(self.absorbed_failures)
+        return topics
 
     def on(self, topic: Topic) -> Shown | None:
         """What the cell states on a topic; None if no run has it, or if the runs can't tell."""

@@ -3,10 +3,13 @@
 A cell is a list of *statements*: the problems of its runs, its harms, their causes, and what goes on from earlier rows.
 A *topic* is what one phrase is about, such as the failed requests, and a `Shown` holds its harms in one run. A
 *caption* is the short form of a statement, which stands beside a small chart of the cell.
+
+The topic `outage` is a time in which some users got no answers. An `Outage` is another thing: a time in which the
+cluster lacked something, such as a leader.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
@@ -15,7 +18,7 @@ from splitbrain.experiments.harms import cause_words, words
 from splitbrain.experiments.harms.joined_outages import longest_span_ms
 from splitbrain.experiments.harms.phrases import failed_text, has_less_throughput
 from splitbrain.experiments.harms.result import Aspect, Result
-from splitbrain.experiments.harms.seed import Seed, Shown
+from splitbrain.experiments.harms.seed import Seed, Shown, identity
 from splitbrain.experiments.harms.severity import GRAVE, severity
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store.harms import Harm, Outage
@@ -25,7 +28,6 @@ from splitbrain.experiments.store.timeline import UserGroup
 NOT_TESTED = "not tested"
 TIMED_OUT = "timed-out"
 LONGEST_CAUSE = 26  # characters; a longer cause becomes a footnote
-IN_OUTAGES = 0.75  # if this share of a cell's failures is in its time without answers, one phrase states both
 
 
 class Statement(NamedTuple):
@@ -44,6 +46,13 @@ class _Phrase(NamedTuple):
     text: str
     harm: Harm  # the one that gives the statement its kind, users and cause
     caption: str = ""
+
+
+class _Caption(NamedTuple):
+    """The short form of a topic's phrase."""
+
+    text: str
+    has_failure_total: bool  # it counts all failed and refused requests of its run, as in `eu down 10 s (250)`
 
 
 def statements_of(result: Result, *, is_whole: bool = False) -> list[Statement]:
@@ -111,114 +120,112 @@ def topic_text(result: Result, shown: Shown) -> str:
     if shown.harm.is_unknown:
         text = wording.single(shown.harm)
     elif shown.topic == "outage":
-        text = wording.outages(_stated_outages(result, shown.clauses))
+        text = wording.outages(_outage_clauses(result, shown))
     else:
         text = wording.summed(shown.clauses, shown.harms)
     return text + result.in_runs(shown.runs)
 
 
-def _stated_outages(result: Result, outages: Sequence[Harm]) -> Sequence[Harm]:
+def _outage_clauses(result: Result, outage: Shown) -> Sequence[Harm]:
     """Which of a cell's one or two times without answers its phrase states.
 
-    If the failures have their own phrase, the second time adds something only if it has more users or a longer span.
+    If nothing failed, or the outage absorbs the failures, it states both:
+        `no answers in eu for 10 s, and in us for 2 s (74 failed)`
+    Beside a phrase on the failures, it states the second only if that includes more users or has a longer span:
+        `8% fail for 20 s (740 failed); no answers in eu for 10 s`
     """
-    failures_have_phrase = result.on("failed") is not None and _failures_in_outage(result) is None
-    if not failures_have_phrase:
-        return outages
-    first, last = outages[0], outages[-1]
+    if result.on("failed") is None or result.absorbed_failures:
+        return outage.clauses
+    first, last = outage.clauses[0], outage.clauses[-1]
     has_more_users = set(first.users) < set(last.users)
     has_longer_span = longest_span_ms(last.spans_ms) > longest_span_ms(first.spans_ms)
-    return outages if has_more_users or has_longer_span else [first]
+    return outage.clauses if has_more_users or has_longer_span else [first]
 
 
 def captioned(result: Result) -> list[Shown]:
-    """The topics that get a caption: the time without answers, other failures, and lost throughput.
+    """The topics that get a caption, run by run."""
+    return [shown for seed in result.seeds for shown in _captioned_in_run(result, seed)]
 
-    A run that stands only for other topics gets a caption for the worst of them.
+
+def has_failure_total(result: Result) -> bool:
+    """Whether some caption of a cell counts all failed and refused requests of its run, in brackets."""
+    return any(caption.has_failure_total for caption in _captions(result).values())
+
+
+def _captions(result: Result) -> dict[Hashable, _Caption]:
+    """All captions of a cell, each by its `_topic_key`.
+
+    If the captions of a run miss some of its failed or refused requests, the last one gets the total of them all.
     """
-    failures_in_outage = _failures_in_outage(result)
-    topics = [shown for shown in result.shown if shown.topic not in GRAVE and shown is not failures_in_outage]
-    chosen: list[Shown] = []
+    captions = {}
     for seed in result.seeds:
-        run_topics = [shown for shown in topics if shown.seed is seed]
-        main_topics = [shown for shown in run_topics if _needs_caption(shown)]
-        if main_topics:
-            chosen += main_topics
-        elif run_topics:
-            chosen.append(max(run_topics, key=lambda shown: severity(shown.harm)))
-    return chosen
+        topics = _captioned_in_run(result, seed)
+        failure_total = sum(harm.count for harm in seed.of_kinds("failed"))
+        misses_failures = failure_total > _failures_covered_by(topics)
+        for number, shown in enumerate(topics, start=1):
+            text = result.wording(seed).caption(shown.topic, shown.harm)
+            gets_total = misses_failures and number == len(topics)
+            if gets_total:
+                text += f" ({failure_total:,})"
+            captions[_topic_key(shown)] = _Caption(text + result.in_runs(shown.runs), gets_total)
+    return captions
 
 
-def _needs_caption(shown: Shown) -> bool:
+def _topic_key(shown: Shown) -> Hashable:
+    """What tells a topic from the others of its cell."""
+    return shown.topic, identity(shown.harm)
+
+
+def _captioned_in_run(result: Result, seed: Seed) -> list[Shown]:
+    """Of the topics whose figures the cell takes from this run: the main ones, or else the worst one."""
+    topics = [shown for shown in result.with_own_phrase if shown.seed is seed and shown.topic not in GRAVE]
+    if not topics:
+        return []
+    main_topics = [shown for shown in topics if _is_main_topic(shown)]
+    return main_topics or [max(topics, key=lambda shown: severity(shown.harm))]
+
+
+def _is_main_topic(shown: Shown) -> bool:
+    """Whether a topic is a time without answers, lost throughput, or more than a few failures or refusals."""
     if shown.topic in ("failed", "refused"):
         return shown.total >= words.FEW
     return shown.topic == "outage" or has_less_throughput(shown.harm)
 
 
-def uncaptioned_failures(result: Result, shown: Shown) -> int:
-    """The number to append to a topic's caption, or 0 for none.
-
-    If the captions of a run miss some of its failed or refused requests, the last caption gets the total of these.
-    """
-    run_topics = [topic for topic in captioned(result) if topic.seed is shown.seed]
-    if shown is not run_topics[-1]:
-        return 0
+def _failures_covered_by(topics: Sequence[Shown]) -> int:
+    """How many failed or refused requests the captions of these topics stand for."""
     # An outage and the phrase on failures cover the same requests, so only the first count of a slot is taken.
-    captioned_by_slot: dict[str, int] = {}
-    for topic in run_topics:
-        if topic.harm.kind == "failed":
-            captioned_by_slot.setdefault(topic.harm.slot, topic.harm.count)
-    total = sum(harm.count for harm in shown.seed.of_kinds("failed"))
-    return total if total > sum(captioned_by_slot.values()) else 0
-
-
-def _caption(result: Result, shown: Shown) -> str:
-    """The caption of a topic; empty if it gets none."""
-    if not any(topic is shown for topic in captioned(result)):
-        return ""
-    text = result.wording(shown.seed).caption(shown.topic, shown.harm)
-    if total := uncaptioned_failures(result, shown):
-        text += f" ({total:,})"
-    return text + result.in_runs(shown.runs)
-
-
-def _failures_in_outage(result: Result) -> Shown | None:
-    """The cell's failures, if most are in its time without answers. Then that phrase counts them, and they get none."""
-    outage = result.on("outage")
-    failures = result.on("failed")
-    if outage is None or failures is None:
-        return None
-    # `runs` is 0 if every run has the topic. An outage of only some runs must not count the failures of other runs.
-    are_of_different_runs = outage.runs != failures.runs and outage.seed is not failures.seed
-    if outage.runs and are_of_different_runs:
-        return None
-    outage_users = {group for clause in outage.clauses for group in clause.users}
-    failed_in_outage = 0
-    for harm in failures.harms:
-        if harm.is_total and outage_users.issuperset(harm.users):
-            failed_in_outage += harm.count
-    return failures if failed_in_outage >= IN_OUTAGES * failures.total else None
+    count_by_slot: dict[str, int] = {}
+    for shown in topics:
+        if shown.harm.kind == "failed":
+            count_by_slot.setdefault(shown.harm.slot, shown.harm.count)
+    return sum(count_by_slot.values())
 
 
 def _phrases_by_topic(result: Result) -> Iterator[_Phrase]:
     """A phrase for each topic of requests, and one for each failed check or loss."""
-    failures_in_outage = _failures_in_outage(result)
-    for shown in result.shown:
+    captions = _captions(result)
+    for shown in result.with_own_phrase:
         if shown.topic in GRAVE:
             yield from _single_phrases(result, shown, shown.harms)
-        elif shown.topic == "outage" and failures_in_outage:
-            yield _outage_with_failures(result, shown, failures_in_outage)
-        elif shown is not failures_in_outage:
-            yield _Phrase(topic_text(result, shown), shown.harm, _caption(result, shown))
+            continue
+        text = topic_text(result, shown)
+        harm = shown.harm
+        if shown.topic == "outage" and result.absorbed_failures:
+            text += f" ({_absorbed_count_text(result, shown, result.absorbed_failures)})"
+            harm = replace(harm, kind="failed")
+        caption = captions.get(_topic_key(shown))
+        yield _Phrase(text, harm, caption.text if caption else "")
 
 
-def _outage_with_failures(result: Result, outage: Shown, failures: Shown) -> _Phrase:
-    """One phrase for both topics: `no answers for 2 s (74 failed in 2 of 5 runs)`."""
-    count_text = failed_text(failures.harms)
-    if failures.runs != outage.runs:
-        count_text += result.in_runs(failures.runs) or ", some in each run"
-    text = f"{topic_text(result, outage)} ({count_text})"
-    return _Phrase(text, replace(outage.harm, kind="failed"), _caption(result, outage))
+def _absorbed_count_text(result: Result, outage: Shown, failures: Shown) -> str:
+    """`74 failed`; with their runs if these are more or fewer than the outage's: `74 failed in 2 of 5 runs`."""
+    text = failed_text(failures.harms)
+    if failures.runs == outage.runs:
+        return text
+    if result.is_in_every_run(failures):
+        return f"{text}, some in each run"
+    return text + result.in_runs(failures.runs)
 
 
 def _phrases_by_harm(result: Result) -> Iterator[_Phrase]:
