@@ -18,10 +18,7 @@ from splitbrain.experiments.harms.table import (
     HarmRow,
     HarmTable,
     cell_of,
-    checks_losses,
-    has_all_writes,
-    hides_losses,
-    misses_final_reads,
+    loss_proof_of,
     start_row,
     usual_cell,
 )
@@ -66,11 +63,8 @@ def table_by_failure(
         designs=tuple(usual),
         usual=HarmRow((CALM,), tuple(usual_cell(result, with_checks=has_calm) for result in usual_results)),
         rows=tuple(_joined_rows(rows_by_failure)),
-        has_all_writes=has_all_writes(all_runs),
         start=start_row(worst_starts),
-        checks_losses=checks_losses(all_runs),
-        misses_final_reads=misses_final_reads(all_runs),
-        may_hide_losses=any(hides_losses(run) for run in all_runs),
+        loss_proof=loss_proof_of(all_runs),
     )
 
 

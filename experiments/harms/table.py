@@ -8,7 +8,7 @@ This module has the table's types and cells, and builds the table of a schedule.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.matching import matched_rows
@@ -50,12 +50,22 @@ NO_NEW_HARM = Statement("no new harm", "fine")
 NO_REQUESTS = Statement("no requests meanwhile", "unknown", caption="no requests")
 NO_STEP = Statement("no such step", "fine", caption="no such step")
 
+# What some runs prove about lost writes, beyond the losses that their cells state. The first that applies holds.
+LossProof: TypeAlias = Literal[
+    "ended_early",  # some run would not show a lost write, but only because it ended before its final reads
+    "not_checked",  # some run would not show a lost write, and its file asks for no final reads
+    "may_hide",  # the final reads of some run found no loss, but its registers can hide one
+    "none_lost",  # final reads show that no run lost a write
+    "nothing_to_add",
+]
+
 # What the line below the table says about lost writes.
 NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."
 OTHERS_NOT_CHECKED = "Other losses were not checked: add `final: {}` to the file."
 ENDED_EARLY = "Losses were not checked in a run that ended before its final reads."
 NONE_FOUND = "No lost write was found, but a register can hide one; the workload `set` can't."
 MAY_HIDE = "A register can hide a lost write; the workload `set` can't."
+NONE_LOST = "No write was lost."
 
 
 class HarmCell(NamedTuple):
@@ -124,13 +134,10 @@ class HarmTable(NamedTuple):
     usual: HarmRow
     rows: tuple[HarmRow, ...]  # all failures, in the file's order
     checks: HarmRow | None = None  # the checks and losses of a schedule; under scenarios, each cell has its own
-    has_all_writes: bool = False  # final reads show that no run lost a write; `checks` says that itself
     more: tuple[HarmRow, ...] = ()  # what a view adds, such as the metrics that a file names; never left out
     beside_captions: tuple[HarmRow, ...] = ()  # figures of cells that a view needs, even if it has only their captions
     start: HarmRow | None = None  # only if requests failed before a cluster's first answer
-    checks_losses: bool = True  # false: some run would not show a lost write
-    misses_final_reads: bool = False  # that is only because it ended before its final reads
-    may_hide_losses: bool = False  # the final reads of some run found no loss, but its registers can hide one
+    loss_proof: LossProof = "nothing_to_add"
     harmless: tuple[str, ...] = ()  # sentences that stand for rows which a long view has taken out
     sampled: str = ""  # sentences on the failures that were tried at only some of their places
     is_by_step: bool = False  # its rows are the steps of one schedule, not scenarios
@@ -149,13 +156,15 @@ class HarmTable(NamedTuple):
     @property
     def _losses_sentence(self) -> str:
         """What the runs prove about lost writes, beyond what the cells say; it may be empty."""
-        if self.misses_final_reads:
+        if self.loss_proof == "ended_early":
             return ENDED_EARLY
-        if not self.checks_losses:
+        if self.loss_proof == "not_checked":
             return OTHERS_NOT_CHECKED if self._states_a_loss else NOT_CHECKED
-        if self.may_hide_losses:
+        if self.loss_proof == "may_hide":
             return MAY_HIDE if self._states_a_loss else NONE_FOUND
-        return "No write was lost." if self.has_all_writes else ""
+        if self.loss_proof == "none_lost" and not self.is_by_step:  # a table of steps says so in its row `checks`
+            return NONE_LOST
+        return ""
 
     @property
     def _states_a_loss(self) -> bool:
@@ -200,9 +209,15 @@ def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why
             "not run", "fine", note=why_not or "this design has no such server, link or region", caption="not run"
         )
         return HarmCell(None, (not_run,))
+    return _cell(result, usual, is_whole=is_whole, may_have_grave_harm=False)
+
+
+def _cell(result: Result, usual: Result, *, is_whole: bool, may_have_grave_harm: bool) -> HarmCell:
     statements = statements_of(result, is_whole=is_whole)
-    if _lacks_word_on_users(result, statements) and (opening := _instead_of_harm(result, usual)):
-        statements = [opening, *statements]
+    if _lacks_word_on_users(result, statements):
+        opening = _instead_of_harm(result, usual, may_have_grave_harm=may_have_grave_harm)
+        if opening:
+            statements.insert(0, opening)
     return HarmCell(result, tuple(statements))
 
 
@@ -215,8 +230,11 @@ def _lacks_word_on_users(result: Result, statements: Sequence[Statement]) -> boo
     return all(statement.aspect in ("outage", "exit", "ongoing") for statement in statements)
 
 
-def _instead_of_harm(result: Result, usual: Result) -> Statement | None:
-    """What to say of a failure under which no harm began. It is `no harm` only if the runs show that."""
+def _instead_of_harm(result: Result, usual: Result, *, may_have_grave_harm: bool) -> Statement | None:
+    """What to say of a failure under which no harm began. It is `no harm` only if the runs show that.
+
+    With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states.
+    """
     if any(seed.summary.lost_clients for seed in result.seeds):
         return CLIENTS_LOST
     step_rows = [seed.impact.rows[number - 1] for seed in result.seeds for number in seed.rows]
@@ -226,10 +244,10 @@ def _instead_of_harm(result: Result, usual: Result) -> Statement | None:
     if ongoing_harms:
         # An earlier outage would hide a new harm, and a harm that outlasts its own fault may be due to this one.
         may_hide_harm = any(harm.topic == "outage" or harm.prolonged_ms for harm in ongoing_harms)
-        return None if may_hide_harm else NO_NEW_HARM
+        return None if may_hide_harm or may_have_grave_harm else NO_NEW_HARM
     if usual.is_broken or any(seed.as_usual for seed in result.seeds):
         return AS_USUAL
-    return NO_HARM
+    return ALL_ANSWERED if may_have_grave_harm else NO_HARM
 
 
 def start_row(designs: Sequence[Result], *, is_whole: bool = False) -> HarmRow | None:
@@ -288,10 +306,15 @@ def checks_losses(runs: Sequence[Run]) -> bool:
     return all(summary.impact.checks_losses for _, summary in runs if summary.impact)
 
 
-def misses_final_reads(runs: Sequence[Run]) -> bool:
-    """Whether some runs would not show a lost write, although all of their files ask for final reads."""
+def loss_proof_of(runs: Sequence[Run]) -> LossProof:
+    """What these runs together prove about lost writes."""
     unchecked_plans = [plan for plan, summary in runs if summary.impact and not summary.impact.checks_losses]
-    return bool(unchecked_plans) and all(plan.final is not None for plan in unchecked_plans)
+    if unchecked_plans:
+        all_ask_for_final_reads = all(plan.final is not None for plan in unchecked_plans)
+        return "ended_early" if all_ask_for_final_reads else "not_checked"
+    if any(hides_losses(run) for run in runs):
+        return "may_hide"
+    return "none_lost" if has_all_writes(runs) else "nothing_to_add"
 
 
 def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = False) -> HarmTable:
@@ -306,8 +329,8 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     usual_cells = [usual_cell(usual, with_checks=False, is_whole=is_whole) for usual in usual_results]
 
     # If every run can hide a loss, the line below the table says so for all cells.
-    may_hide_by_run = [hides_losses(run) for run in all_runs]
-    checks_cells = [_checks_cell(runs, says_no_loss_found=not all(may_hide_by_run)) for runs in columns]
+    all_may_hide = all(hides_losses(run) for run in all_runs)
+    checks_cells = [_checks_cell(runs, says_no_loss_found=not all_may_hide) for runs in columns]
     has_checks = any(cell.statements for cell in checks_cells)
     return HarmTable(
         designs=tuple(designs),
@@ -315,9 +338,7 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
         rows=tuple(_step_rows(columns, usual_results, is_whole=is_whole)),
         checks=HarmRow((CHECKS,), tuple(checks_cells)) if has_checks else None,
         start=start_row([at_the_start(runs) for runs in columns], is_whole=is_whole),
-        checks_losses=checks_losses(all_runs),
-        misses_final_reads=misses_final_reads(all_runs),
-        may_hide_losses=any(may_hide_by_run),
+        loss_proof=loss_proof_of(all_runs),
         is_by_step=True,
     )
 
@@ -361,18 +382,10 @@ def _step_cell(result: Result, usual: Result, *, is_whole: bool) -> HarmCell:
     """The cell of a design in the row of a step."""
     if result.lacks_step:
         return HarmCell(result, tuple(statements_of(result)) or (NO_STEP,))
-    cell = cell_of(result, usual, is_whole=is_whole)
+    # A failed check or a loss may come from any step, so then no step's cell may say that there was no harm.
     harms_of_all_steps = (harm for seed in result.seeds for harm in seed.impact.harms)
-    if not any(is_grave(harm) for harm in harms_of_all_steps):
-        return cell
-    # A failed check or a loss may come from any step, so no step's cell may say that there was no harm.
-    statements = []
-    for statement in cell.statements:
-        if statement == NO_HARM:
-            statements.append(ALL_ANSWERED)
-        elif statement != NO_NEW_HARM:
-            statements.append(statement)
-    return HarmCell(result, tuple(statements))
+    has_grave_harm = any(is_grave(harm) for harm in harms_of_all_steps)
+    return _cell(result, usual, is_whole=is_whole, may_have_grave_harm=has_grave_harm)
 
 
 def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool) -> HarmCell:

@@ -93,7 +93,7 @@ def test_throughout_is_not_said_of_one_fault_among_several(steps, when):
 
 
 def test_a_table_with_a_loss_does_not_say_that_none_was_checked():
-    made = table({"cut": [result(grave("lost", count=3))]})._replace(checks_losses=False)
+    made = table({"cut": [result(grave("lost", count=3))]})._replace(loss_proof="not_checked")
     assert made.summary.startswith("Other losses were not checked")
 
 
