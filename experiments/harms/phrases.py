@@ -57,8 +57,8 @@ class Wording:
             has_one_row: the cell covers one step. With several, `throughout` would not say of which step.
         """
         self._everyone = everyone
-        self._is_usual = is_usual
-        self._has_one_row = has_one_row or is_usual
+        self._is_without_faults = is_usual
+        self._covers_several_steps = not has_one_row and not is_usual
 
     def outages(self, clauses: Sequence[Harm]) -> str:
         """The phrase for the time without answers: `no answers in eu for 10 s, and for everyone for 1.6 s`."""
@@ -251,32 +251,37 @@ class Wording:
     # When they were harmed.
 
     def _time_without_length(self, harm: Harm) -> str:
-        """`throughout` or `to the end`; empty if the phrase must state a length instead."""
-        if harm.is_throughout and self._is_usual:
+        """The words that can replace a harm's length; empty if the phrase must state it. The first case holds.
+
+        the harm                           the cell           the words
+        lasts throughout                   is without faults  `throughout`
+        is a time without answers          any                none, since its length is its main figure
+        lasts to the end, in one span      any                `to the end`
+        lasts to the end, in several       any                none
+        lasts throughout its step's fault  covers one step    `throughout`
+        any other                          any                none
+        """
+        if harm.is_throughout and self._is_without_faults:
             return "throughout"
-        if harm.is_total:  # the length of an outage is its main figure
+        if harm.is_total:
             return ""
         if harm.lasts_to_end:
             return "to the end" if len(harm.spans_ms) == 1 else ""
-        if harm.is_throughout and self._has_one_row:
+        if harm.is_throughout and not self._covers_several_steps:
             return "throughout"
         return ""
 
     def _time(self, harm: Harm) -> str:
-        """When a harm was: `for 2.2 s`, `for 4.8 s in all`, `for 2 s after the heal`, `throughout`, `to the end`."""
-        # In the cell of one step, `the heal` is that step's. In a cell of several, it is the heal of them all.
-        is_after_heal = harm.follows_heal if self._has_one_row else harm.is_after_heal
-        without_length = self._time_without_length(harm)
-        if without_length and not is_after_heal:
-            return without_length
-        text = f"for {length_text(harm.length_ms or 0)}"
-        if len(harm.spans_ms) > 1:
-            text += " in all"
-        if is_after_heal:
-            text += " after the heal"
-        if harm.lasts_to_end:
-            text += ", to the end"
-        return text
+        """When a harm was: `throughout`, `for 4.8 s in all`. One after the heal always has its length."""
+        if self._came_after_heal(harm):
+            return _duration_text(harm, "after the heal")
+        return self._time_without_length(harm) or _duration_text(harm)
+
+    def _came_after_heal(self, harm: Harm) -> bool:
+        """Whether a harm came after what the cell calls `the heal`: that of its one step, or of all its steps."""
+        if self._covers_several_steps:
+            return harm.is_after_heal  # no fault of any step was active any more
+        return harm.follows_heal  # the faults of its own step were healed, whatever others remained
 
     def _outage_time(self, harm: Harm) -> str:
         """When an outage was, with its longest span if answers came in between: `for 5 s in all, longest 2 s`."""
@@ -311,6 +316,13 @@ def failed_deliveries(harms: Sequence[Harm]) -> int:
 
 def _is_of_deliveries(harm: Harm) -> bool:
     return all(group.function == DELIVERY for group in harm.users)
+
+
+def _duration_text(harm: Harm, when: str = "") -> str:
+    """`for 2.2 s`, or with several spans and all additions `for 4.8 s in all after the heal, to the end`."""
+    in_all = "in all" if len(harm.spans_ms) > 1 else ""
+    text = spaced("for", length_text(harm.length_ms or 0), in_all, when)
+    return f"{text}, to the end" if harm.lasts_to_end else text
 
 
 def _prolonged_text(harm: Ongoing) -> str:
