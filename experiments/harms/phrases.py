@@ -20,6 +20,7 @@ from splitbrain.experiments.harms.words import (
     length_text,
     lengths_text,
     rate_text,
+    short_whom,
     some,
     spaced,
     whom,
@@ -128,7 +129,7 @@ class Wording:
         """The shortest form of a topic's phrase: `eu down 10 s`, `8% fail 9.9 s`, `98% stale`, `slow 180 ms`."""
         if harm.is_unknown:
             return "too few to tell"
-        who = self._caption_users(topic, harm)
+        who = self._caption_users(harm)
         length = length_text(harm.length_ms or 0)
         if topic == "outage":
             text = spaced(who, "down", length)
@@ -175,20 +176,19 @@ class Wording:
         """A harm's users in words."""
         if harm.kind != "stale":
             return whom(harm.users, self._everyone)
-        # Only reads can be stale, so these users need only be told from the other readers.
-        read_functions = {group.function for group in harm.users}
-        readers = [group for group in self._everyone if group.function in read_functions]
-        requests, where = whom(harm.users, readers)
-        if not requests:
-            return Whom("reads", where)
-        return Whom(f"reads of {requests.replace(' requests', '')}", where)
+        workloads, where = whom(harm.users, self._readers(harm), noun="")
+        return Whom(f"reads of {workloads}" if workloads else "reads", where)
 
-    def _caption_users(self, topic: Topic, harm: Harm) -> str:
+    def _caption_users(self, harm: Harm) -> str:
         """A harm's users in the fewest words: `eu writes`."""
-        requests, where = self._whom(harm)
-        if topic == "stale":  # `stale` already says that they are reads
-            requests = requests.removeprefix("reads").removeprefix(" of ")
-        return spaced(where.removeprefix("in "), requests.removesuffix(" requests"))
+        if harm.kind == "stale":  # `stale` already says that they are reads
+            return short_whom(harm.users, self._readers(harm), noun="")
+        return short_whom(harm.users, self._everyone)
+
+    def _readers(self, stale: Harm) -> list[UserGroup]:
+        """All who call the functions of some stale reads. Only reads can be stale, so no others need excluding."""
+        read_functions = {group.function for group in stale.users}
+        return [group for group in self._everyone if group.function in read_functions]
 
     def _ongoing_users(self, harm: Ongoing) -> str:
         """The users of an outage that goes on: `of writes in eu`.

@@ -119,16 +119,30 @@ def _callers(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> l
     return [group for group in everyone if group.workload in workloads and group.function in functions]
 
 
-def whom(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> Whom:
-    """The words that tell exactly these users from everyone else, such as `writes` and `in eu`."""
+def whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun: str = "requests") -> Whom:
+    """The words that tell exactly these users from everyone else, such as `writes` and `in eu`.
+
+    `noun` follows the name of a workload that would stand alone: `reports requests`.
+    """
     if is_patchwork(users, everyone):
-        return _whom_of_patchwork(users, everyone)
-    regions = {group.region for group in users}
-    all_regions = {group.region for group in _callers(users, everyone)}
-    return Whom(_which_requests(users, everyone), _where(regions, all_regions))
+        names = [spaced(*whom(part, everyone, noun=noun)) for part in _simple_parts(users, everyone)]
+        return Whom(" and ".join(names), where="")
+    regions = _which_regions(users, everyone)
+    return Whom(_which_requests(users, everyone, noun), f"in {regions}" if regions else "")
 
 
-def _which_requests(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> str:
+def short_whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun: str = "requests") -> str:
+    """Some users in the fewest words: `eu writes`, `reports`. The name never ends in `noun`, which is as in `whom`."""
+    if not is_patchwork(users, everyone):
+        return spaced(_which_regions(users, everyone), _which_requests(users, everyone, noun=""))
+    parts = _simple_parts(users, everyone)
+    names = [spaced(*whom(part, everyone, noun=noun)) for part in parts]
+    if not _which_regions(parts[-1], everyone):
+        names[-1] = _which_requests(parts[-1], everyone, noun="")
+    return " and ".join(names)
+
+
+def _which_requests(users: Collection[UserGroup], everyone: Collection[UserGroup], noun: str) -> str:
     """Names the functions and the workloads of some users, each only if the run has others: `reads of reports`."""
     workloads = sorted({group.workload for group in users})
     functions = sorted({group.function for group in users})
@@ -144,11 +158,11 @@ def _which_requests(users: Collection[UserGroup], everyone: Collection[UserGroup
         return function_names
     if function_names:
         return f"{function_names} of {some(workloads)}"
-    return f"{some(workloads)} requests"
+    return spaced(some(workloads), noun)
 
 
-def _whom_of_patchwork(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> Whom:
-    """Splits some users into parts that each have a simple name, and joins the names: `writes in eu and reads`."""
+def _simple_parts(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> list[list[UserGroup]]:
+    """Splits a patchwork of users into parts that each have a simple name, such as `writes in eu` and `reads`."""
     groups_by_function: dict[tuple[str, str], list[UserGroup]] = {}
     for group in sorted(users):
         groups_by_function.setdefault((group.workload, group.function), []).append(group)
@@ -159,20 +173,19 @@ def _whom_of_patchwork(users: Collection[UserGroup], everyone: Collection[UserGr
         regions = frozenset(group.region for group in groups)
         parts.setdefault((workload, regions), []).extend(groups)
 
-    names = [whom(groups, everyone) for groups in parts.values()]
-    # Names with a region come first, since `reads and writes in eu` would put the reads in eu too.
-    names.sort(key=lambda name: not name.where)
-    requests = " and ".join(spaced(name.requests, name.where) for name in names)
-    return Whom(requests, where="")
+    # Parts with a region come first, since `reads and writes in eu` would put the reads in eu too.
+    return sorted(parts.values(), key=lambda part: not _which_regions(part, everyone))
 
 
-def _where(regions: set[str], all_regions: set[str]) -> str:
-    """The shorter of `in eu, us` and `in all but ap`; empty for all regions."""
+def _which_regions(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> str:
+    """The shorter of `eu, us` and `all but ap`; empty if these are all the regions that send such requests."""
+    regions = {group.region for group in users}
+    all_regions = {group.region for group in _callers(users, everyone)}
     other_regions = all_regions - regions
     if not other_regions:
         return ""
-    by_inclusion = f"in {short_regions(regions, all_regions)}"
-    by_exclusion = f"in all but {short_regions(other_regions, all_regions)}"
+    by_inclusion = short_regions(regions, all_regions)
+    by_exclusion = f"all but {short_regions(other_regions, all_regions)}"
     return min(by_inclusion, by_exclusion, key=len)
 
 
