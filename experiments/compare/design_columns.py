@@ -301,8 +301,8 @@ def _with_best_among(indexes: Sequence[int], column: DesignColumn, rows: Sequenc
     winners = [index for index in eligible if _reads_the_same(rivals[index], best)]
     column = _with_winners_marked(column, winners, rows)
     if is_latency:
-        losers = [index for index in rivals if index not in winners]
-        column = _with_excluded_noted(column, losers, best)
+        excluded = [index for index in rivals if index not in eligible]
+        column = _with_excluded_noted(column, excluded, best)
     return column
 
 
@@ -313,7 +313,7 @@ def _with_winners_marked(column: DesignColumn, winners: Sequence[int], rows: Seq
     return column._replace(values=tuple(values))
 
 
-def _with_excluded_noted(column: DesignColumn, losers: Sequence[int], best: Value) -> DesignColumn:
+def _with_excluded_noted(column: DesignColumn, excluded: Sequence[int], best: Value) -> DesignColumn:
     """A column of latencies that tells why a row lost although it looks as fast as the best, or faster.
 
     Any such row sets `has_excluded`, which adds a phrase to the legend. A clearly faster one also gets a note.
@@ -321,7 +321,7 @@ def _with_excluded_noted(column: DesignColumn, losers: Sequence[int], best: Valu
     best_number = best.number or 0
     values = list(column.values)
     has_excluded = column.has_excluded
-    for index in losers:
+    for index in excluded:
         value = values[index]
         number = value.number or 0
         if value.text == best.text or number < best_number:

@@ -5,7 +5,6 @@ Each clause states one finding, with the side's value and the baseline's. Screen
 two sides. With more they show a table, and the sentences are only in the JSON.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 from math import inf
 
@@ -24,9 +23,9 @@ from splitbrain.experiments.compare.measures import (
 )
 from splitbrain.experiments.compare.outcome import SideVerdict
 from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.metrics import metric_definition
 
 NO_VALUE = "-"
-PLAIN_NUMBER = re.compile(r"[\d,.]+")
 MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it
 MOST_DETAILED = 2  # with more sides than this besides the baseline, each gets only one clause each way
 MOST_SIDES = 4  # with more differing sides than this, those with the same outcome share a sentence
@@ -46,7 +45,7 @@ FORMS = {
 }
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
 COUNT_FORM = "has {b} {title}, not {a}"
-NUMBER_FORM = "changes {title} from {a} to {b} {for_users}"  # for a value without a unit
+NUMBER_FORM = "changes {title} from {a} to {b} {for_users}"  # for a count
 OTHER_FORM = "has {title} of {b} {for_users}, not {a}"
 
 # The measures of one subject, the most familiar first. They tend to move together, so a sentence quotes only one.
@@ -258,6 +257,6 @@ def _form(finding: Finding, letter: str) -> str:
         return FORMS[finding.measure]
     if finding.is_of_safety:
         return COUNT_FORM
-    if PLAIN_NUMBER.fullmatch(finding.texts.get(letter, NO_VALUE)):
+    if finding.metric and metric_definition(finding.metric).unit == "count":
         return NUMBER_FORM
     return OTHER_FORM

@@ -50,7 +50,7 @@ from splitbrain.moved_names import MOVED, REUSED
 for old, now in MOVED.items():
     module = import_module(f"splitbrain.{now}")
     assert import_module(f"splitbrain.{old}") is module, old
-    for inner in walk_packages(getattr(module, "__path__", []), f"splitbrain.{now}."):
+    for inner in walk_packages(vars(module).get("__path__", []), f"splitbrain.{now}."):
         old_inner = inner.name.replace(f"splitbrain.{now}", old, 1)
         if old_inner not in MOVED and not inner.name.endswith(".fork_client"):  # which is a script
             assert import_module(f"splitbrain.{old_inner}") is import_module(inner.name), old_inner
