@@ -207,7 +207,7 @@ test-versions: setup ## the main commands with the lowest and the newest version
 	$(BIN)/pytest -m long tests/installed/test_versions.py
 
 docs: setup ## write the documents that are made from the code
-	$(BIN)/python -m splitbrain.experiments.reference.documents
+	$(BIN)/python -m splitbrain.experiments.views.reference.documents
 
 site: setup ## the manual as a site with search, in build/site; it works offline
 	$(BIN)/mkdocs build --config-file docs/site/mkdocs.yml

@@ -1,7 +1,7 @@
 """The pytest plugin: options, the fixture `splitbrain`, and experiment files as tests.
 
 pytest loads this in every project of an environment. So it lies outside the package, and imports that only when a test
-needs it. The work is done in `splitbrain.experiments.testing`.
+needs it. The work is done in `splitbrain.experiments.tools.testing`.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.testing.fixture import PytestFixture
+    from splitbrain.experiments.tools.testing.fixture import PytestFixture
 
 SETTINGS = {
     "seed": ("N", "The first seed of runs, hunts and simulations."),
@@ -86,8 +86,8 @@ def _given(config: pytest.Config) -> tuple[dict[str, str], dict[str, str]]:
 
 
 def _settings(config: pytest.Config) -> Any:
-    from splitbrain.experiments.bad_request import BadRequest
-    from splitbrain.experiments.testing.settings import settings_of
+    from splitbrain.experiments.text.bad_request import BadRequest
+    from splitbrain.experiments.tools.testing.settings import settings_of
 
     root, cwd = config.rootpath, config.invocation_params.dir
     try:
@@ -97,7 +97,7 @@ def _settings(config: pytest.Config) -> Any:
 
 
 def _fixture_of(item: pytest.Item) -> PytestFixture:
-    from splitbrain.experiments.testing.fixture import PytestFixture
+    from splitbrain.experiments.tools.testing.fixture import PytestFixture
 
     names = [node.name for node in item.listchain() if isinstance(node, pytest.Class | pytest.Item)]
     return PytestFixture(_settings(item.config), item.path, ".".join(names))
@@ -160,7 +160,7 @@ class ExperimentTest(pytest.Item):
             _record_properties(self, fixture)
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
-        from splitbrain.experiments.testing.tracebacks import message_of
+        from splitbrain.experiments.tools.testing.tracebacks import message_of
 
         return message_of(excinfo.value) or super().repr_failure(excinfo, style)
 
@@ -172,7 +172,7 @@ class ExperimentTest(pytest.Item):
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """End the traceback of a failure or a mistake at the line of the test."""
     if call.excinfo and "splitbrain" in getattr(item, "fixturenames", ()) and not item.config.getoption("fulltrace"):
-        from splitbrain.experiments.testing.tracebacks import shorten
+        from splitbrain.experiments.tools.testing.tracebacks import shorten
 
         error = shorten(call.excinfo.value)
         if error.__traceback__ is not None:

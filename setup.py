@@ -21,10 +21,10 @@ COMPILED = (
     "splitbrain/actors/quick_service",
     "splitbrain/actors/protocols/raft/quick",
     "splitbrain/actors/protocols/raft/quick_invariants",
-    "splitbrain/cluster/live/quick_turn",
+    "splitbrain/cluster/ray_fabric/quick_turn",
     "splitbrain/cluster/sim/quick_steps",
-    "splitbrain/experiments/checkers/internal/quick_replay",
-    "splitbrain/experiments/store/quick_rows",
+    "splitbrain/experiments/measure/checkers/internal/quick_replay",
+    "splitbrain/experiments/results/store/quick_rows",
 )
 STEPPER = "splitbrain.cluster.processes.lockstep"
 PRELOAD = "splitbrain.cluster.processes.preload"

@@ -12,7 +12,7 @@ import msgspec
 import zmq
 
 from splitbrain.benchmarks.load import Token
-from splitbrain.cluster.live.socket import LOOPBACK, Keys, listen, new_keys
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, Keys, listen, new_keys
 
 
 def messages_s(tokens: int, seconds: float) -> float:

@@ -23,11 +23,11 @@ from splitbrain.benchmarks.order_rate import rate_figures
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.user_class import load_module
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
 from splitbrain.experiments.run.pool import in_pools
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
 
 FOLDER = Path(blind.__file__).resolve().parent
 TUNING = FOLDER.parents[1] / "tests" / "blind" / "tuning"

@@ -28,10 +28,10 @@ from splitbrain.benchmarks.volleys import SERVED_AT_NS, Ball, Player, PlayerSett
 from splitbrain.cluster.fabric import ActorSpec, DiskModel
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.journal_reader import read_journal
-from splitbrain.cluster.live.fabric import run
-from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 from splitbrain.cluster.models.capacity import Capacity, Cost, MachineModel
 from splitbrain.cluster.models.codec import size_bytes
+from splitbrain.cluster.ray_fabric.fabric import run
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 from splitbrain.cluster.sync import sync_data
 
 PLAYED_NS = 2 * SECOND

@@ -139,8 +139,8 @@ def in_a_process(path: Path, model: str) -> CheckResult:
 
 
 def _judge(path: Path, model: str, pipe: Connection) -> None:
-    from splitbrain.experiments.checkers.foreign import Options, judge
-    from splitbrain.experiments.formats import read_history
+    from splitbrain.experiments.measure.checkers.foreign import Options, judge
+    from splitbrain.experiments.measure.formats import read_history
 
     began = time.perf_counter()
     history = read_history(path).history

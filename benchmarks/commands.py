@@ -10,7 +10,7 @@ from splitbrain.benchmarks.alternation import alternate
 from splitbrain.benchmarks.instructions import check_comparable
 from splitbrain.benchmarks.store import ROOT, TRIES, cpu_s_of, fill, least_times, run_command
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.store.cache_files import CACHE
+from splitbrain.experiments.results.store.cache_files import CACHE
 
 GROUP = "raft-vs-dynamo"
 TURNS = 3

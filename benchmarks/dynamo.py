@@ -25,7 +25,7 @@ from splitbrain.benchmarks.store import cpu_s_of
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import Journal, Traffic
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.workloads.siblings import Siblings
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 
 CLIENTS = 64
 KEYS = 1000
@@ -43,7 +43,7 @@ duration: 4s
 
 def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Operations per second of real time on each fabric, the bytes sent per operation, and the ratio to Raft."""
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     rounds, run_s = (1, 1) if small else (ROUNDS, RUN_S)
     progress("against Raft")

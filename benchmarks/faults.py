@@ -21,7 +21,7 @@ from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup, load_fabric
 from splitbrain.cluster.journal import Entry, FaultHealed, FaultInjected, NodeStopped, Traffic
 from splitbrain.cluster.journal_reader import read_journal
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 HERE, THERE = "us-east-1", "eu-west-1"
 INJECT_NS, LAST_NS = 2 * SECOND, 3 * SECOND
@@ -63,7 +63,7 @@ HEAD = f"{'fault':18} {'on':4} {'asked':>14} {'before':>10} {'measured':>10} {'a
 
 def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """How many faults there are, and how many bite and heal on each fabric; the table goes to `progress`."""
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     groups = [ALONE[:1]] if small else [ALONE, PROCESS, LOAD]
     progress(HEAD)
@@ -111,7 +111,9 @@ def entries_of(setup: Setup, folder: Path) -> list[Entry]:
 
 def node_run(cases: Sequence[Case], fabric: str, seed: int) -> tuple[Setup, tuple[Step, ...]]:
     """The setup and schedule with one prober per fault. The target of a region fault is in a region of its own."""
-    from splitbrain.cluster.live.load_factor import scaled_by_load  # imported late: the simulator does not need Ray
+    from splitbrain.cluster.ray_fabric.load_factor import (
+        scaled_by_load,  # imported late: the simulator does not need Ray
+    )
 
     alone = cases[0] in ALONE
     apart_ns, last_ns = 0, LAST_NS

@@ -49,7 +49,7 @@ class Spread(load.Window):
 
 def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """The CPU time of 1,000 idle groups relative to a busy one, and the commit rate on Ray of 10 groups to one."""
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     results, turns = idle_groups(progress, small=small), 1 if small else TURNS
     progress("1 group and 10 on Ray, in turn")

@@ -23,15 +23,15 @@ from typing import NamedTuple, TypeVar
 from splitbrain.benchmarks import blind_hunt
 from splitbrain.chaos.zoo import huntable
 from splitbrain.cluster.available_cores import cores
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import target_in
-from splitbrain.experiments.hunt.keeping import keep
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.hunt.swarm import Swarm, swarm_of
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.run.pool import in_pools
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.teaching.mystery import HUNTED
+from splitbrain.experiments.tools.learn.teaching.mystery import HUNTED
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import target_in
+from splitbrain.experiments.tools.search.hunt.keeping import keep
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.swarm import Swarm, swarm_of
 
 T = TypeVar("T")
 

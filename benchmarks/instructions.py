@@ -20,7 +20,7 @@ from pathlib import Path
 from splitbrain.benchmarks.run import SMALL
 from splitbrain.benchmarks.store import ROOT, run_command
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.text.bad_request import BadRequest
 
 USER_CLASS = """
 name: user-class

@@ -87,7 +87,7 @@ def document(duration: str, check: list[str], messages: int = MESSAGES) -> dict[
 
 def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Seconds to write, read and check a million messages, and messages per second on Ray."""
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     messages, ray_s = (10 * BATCH, 3) if small else (MESSAGES, RAY_S)
     progress(f"{messages:,} messages on the simulator")
@@ -101,7 +101,7 @@ def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str
 
 def simulated(messages: int = MESSAGES) -> dict[str, float]:
     """The time to simulate and check the run. Raises BenchmarkFailed if a message was not read or the run failed."""
-    from splitbrain.experiments.judge.verdicts import verdicts_of
+    from splitbrain.experiments.results.judge.verdicts import verdicts_of
     from splitbrain.experiments.run.runner import controller_of
     from splitbrain.experiments.run.trial import plan_of, run_in_memory
 

@@ -19,11 +19,11 @@ from typing import NamedTuple
 
 from splitbrain.benchmarks.bars import bar
 from splitbrain.benchmarks.failures import BenchmarkFailed, command_failed
-from splitbrain.experiments.metrics import measure
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.results.store import finalise
 from splitbrain.experiments.run.collecting import seldom_collected
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.runner import run_plan
-from splitbrain.experiments.store import finalise
 
 LENGTHS_S = (60, 180)
 SHORTEST_S = 11  # `liveness` needs 10 s

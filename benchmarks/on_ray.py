@@ -51,7 +51,7 @@ def run_and_read(setup: Setup, director: Director) -> tuple[FabricResult, list[E
 
 def run_and_keep(setup: Setup, director: Director) -> tuple[FabricResult, list[list[Entry]]]:
     """Run a setup. Returns the result and the entries of each journal."""
-    from splitbrain.cluster.live.fabric import run
+    from splitbrain.cluster.ray_fabric.fabric import run
 
     events = tuple(dict.fromkeys(event for spec in setup.actors for event in spec.kind.events))
     with tempfile.TemporaryDirectory() as folder:

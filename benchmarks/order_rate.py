@@ -13,13 +13,13 @@ from splitbrain.benchmarks.alternation import alternate
 from splitbrain.benchmarks.failures import BenchmarkFailed
 from splitbrain.benchmarks.plain_orders import PlainRun
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.hunt.target import HuntTarget, read_for
-from splitbrain.experiments.spec.models import ExperimentFile
-from splitbrain.experiments.spec.parts import regions_of, system_of
+from splitbrain.experiments.define.spec.models import ExperimentFile
+from splitbrain.experiments.define.spec.parts import regions_of, system_of
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, read_for
 
 ROUNDS = 2
 

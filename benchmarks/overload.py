@@ -17,7 +17,7 @@ from splitbrain.actors.settings import MS, SECOND, Settings
 from splitbrain.actors.workload import Retry
 from splitbrain.benchmarks import load
 from splitbrain.cluster.fabric import ActorSpec, Setup
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 SERVERS = 3
 RETRY = Retry(attempts=6, after_ns=100 * MS, backoff=1.0)

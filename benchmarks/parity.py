@@ -27,9 +27,9 @@ from splitbrain.benchmarks.raft import LedAtOnce
 from splitbrain.cluster.engine.flight import flights_of, merged
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.live.fabric import run
-from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 from splitbrain.cluster.models.capacity import Capacity
+from splitbrain.cluster.ray_fabric.fabric import run
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.flight_replay import FlightLoop
 from splitbrain.experiments.run.execute import Finished, execute

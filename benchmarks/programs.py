@@ -18,7 +18,7 @@ from splitbrain.benchmarks.failures import BenchmarkFailed
 from splitbrain.benchmarks.run import time_command
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.processes.program import why_no_stepper
-from splitbrain.experiments.examples import source_of
+from splitbrain.experiments.define.examples import source_of
 
 TOOLS = {"python": sys.executable, "javascript": "node", "go": "go"}
 TRIES = 5

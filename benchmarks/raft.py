@@ -55,7 +55,7 @@ def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool
     Args:
         peers: measure PySyncObj in the same run; it comes with the `bench` extra.
     """
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     rounds, run_s = (1, 0.01) if small else (PAIRS, RUN_S)
     progress("the core alone, in the simulator and with each feature, in turn")

@@ -18,7 +18,7 @@ from splitbrain.benchmarks.on_ray import SMALL_S, answers_and_cores, answers_s_a
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.models.latency import load_profile
-from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 
 RUN_S = 4
 WARM_UP_S = 2
@@ -35,7 +35,7 @@ def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool
     Args:
         peers: measure PySyncObj in the same run; it comes with the `bench` extra.
     """
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     rounds, run_s, nodes = (1, SMALL_S[1], 2) if small else (PAIRS, RUN_S, MANY_NODES)
     progress("starting Ray")

@@ -19,7 +19,7 @@ from splitbrain.benchmarks.sim import SLICES, sim_slice, slice_rate
 from splitbrain.benchmarks.store import Times, lowest_times, run_command
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 BIG = """
 name: big

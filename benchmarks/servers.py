@@ -19,7 +19,7 @@ from splitbrain.benchmarks import socket_loads, virtual_servers
 from splitbrain.benchmarks.alternation import alternate
 from splitbrain.benchmarks.failures import BenchmarkFailed, until_measured
 from splitbrain.benchmarks.socket_loads import ETCD_CLIENTS, ETCD_KEYS, ETCD_S, ETCD_WARM_UP_S
-from splitbrain.experiments.judge.judge import CLIENTS
+from splitbrain.experiments.results.judge.judge import CLIENTS
 from splitbrain.library import run
 from splitbrain.results import Run
 

@@ -11,16 +11,16 @@ from itertools import count, islice
 from typing import Any, NamedTuple
 
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.counterexample.resolve import explicit_document
-from splitbrain.experiments.counterexample.shrink import Shrunk, shrink
-from splitbrain.experiments.counterexample.shrink.schedule import node_count
-from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
-from splitbrain.experiments.hunt.properties import judges_of
-from splitbrain.experiments.hunt.swarm import Swarm, draw_document, swarm_of
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.setting_text import duration_text
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
+from splitbrain.experiments.tools.search.counterexample.shrink import Shrunk, shrink
+from splitbrain.experiments.tools.search.counterexample.shrink.schedule import node_count
+from splitbrain.experiments.tools.search.counterexample.shrink.still_fails import without_mutant
+from splitbrain.experiments.tools.search.hunt.properties import judges_of
+from splitbrain.experiments.tools.search.hunt.swarm import Swarm, draw_document, swarm_of
 
 FAULTS = 60  # the fewest faults that a run must inject
 DRAWN = 100  # steps to draw; more than FAULTS, since some hit no server or would take too many down

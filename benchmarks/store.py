@@ -17,13 +17,13 @@ from typing import NamedTuple
 import msgspec
 
 from splitbrain.benchmarks.failures import command_failed
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.results.store.checksums import CHECKSUMS, Checksums, Identity, of_files
+from splitbrain.experiments.results.store.description import PLAN, SUMMARY
+from splitbrain.experiments.results.store.index import INDEX, LOCK
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.store.checksums import CHECKSUMS, Checksums, Identity, of_files
-from splitbrain.experiments.store.description import PLAN, SUMMARY
-from splitbrain.experiments.store.index import INDEX, LOCK
 
 Progress = Callable[[object], None]
 ROOT = Path(__file__).parents[2]

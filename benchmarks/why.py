@@ -13,14 +13,14 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.benchmarks.why_faults import HELD_OUT, SCORES, File, Score, plan_of, score
-from splitbrain.experiments.claims.traced import hidden_cause
-from splitbrain.experiments.diagnosis.why import Diagnosis, why
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.results.store import StoredRun, find_run
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.store import StoredRun, find_run
+from splitbrain.experiments.tools.debug.diagnosis.why import Diagnosis, why
+from splitbrain.experiments.tools.learn.claims.traced import hidden_cause
 
 FILE = CATALOG / "latency-spike.yaml"
 SPIKES, CALM = 100, 10  # runs of each kind

@@ -10,15 +10,15 @@ from typing import Literal, NamedTuple, TypeAlias, get_args
 import msgspec
 
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.diagnosis.why import Diagnosis
-from splitbrain.experiments.exporters.entries import operations, outline
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording import FaultRecord
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.document import Tree
-from splitbrain.experiments.spec.load import read_extended, spec_of
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.document import Tree
+from splitbrain.experiments.define.spec.load import read_extended, spec_of
+from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.tools.debug.diagnosis.why import Diagnosis
+from splitbrain.experiments.views.exporters.entries import operations, outline
 
 Score: TypeAlias = Literal["right", "unclear", "wrong", "no_effect"]
 SCORES: tuple[Score, ...] = get_args(Score)

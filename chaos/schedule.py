@@ -28,7 +28,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     """One step, as a plan stores it and the controller executes it.
 
     Most fields are keys of the file: documents take a key's description from the comment behind its field, and its
-    values from the field's type. `splitbrain.experiments.spec.schedule` has the keys that differ.
+    values from the field's type. `splitbrain.experiments.define.spec.schedule` has the keys that differ.
     At most one of `at_ns`, `every_ns`, `between_ns`, `when`, `after` is set; none: when its turn comes.
 
     A sweep recognises its plans by their bytes, so a default must be left out either always or never. A float needs a

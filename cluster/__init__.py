@@ -1,4 +1,5 @@
-"""Runs nodes, on one of two fabrics: the simulator (`sim/`) or real processes on Ray (`live/`). Read `fabric.py` first.
+"""Runs nodes, on one of two fabrics: the simulator (`sim/`) or real processes on Ray (`ray_fabric/`).
+Read `fabric.py` first.
 
 fabric    the input and the result of a fabric
 control   the primitives that faults use, on either fabric

@@ -202,9 +202,9 @@ class Fabric(Protocol):
     ) -> FabricResult: ...
 
 
-MAP_TASKS = "splitbrain.cluster.live.tasks:map_tasks"
-RUNS_THAT_FIT = "splitbrain.cluster.live.memory:runs_that_fit"
-RESERVE = "splitbrain.cluster.live.reservation:reserve"
+MAP_TASKS = "splitbrain.cluster.ray_fabric.tasks:map_tasks"
+RUNS_THAT_FIT = "splitbrain.cluster.ray_fabric.memory:runs_that_fit"
+RESERVE = "splitbrain.cluster.ray_fabric.reservation:reserve"
 WAITING_FOR_MACHINES = "waiting for machines that are in use or don't answer; see `ray status`"
 # Programs for earlier releases read these two tables, or replace their entries.
 FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}
@@ -233,7 +233,7 @@ def map_function(
     files: "UserFiles | None" = None,
     deadline_s: float | None = None,
 ) -> Iterator[tuple[int, Any]]:
-    """Apply a function to items over Ray's workers; see `splitbrain.cluster.live.tasks.map_tasks`."""
+    """Apply a function to items over Ray's workers; see `splitbrain.cluster.ray_fabric.tasks.map_tasks`."""
     tasks: Iterator[tuple[int, Any]] = _imported(MAP_TASKS)(
         function, items, address=address, files=files, deadline_s=deadline_s
     )
@@ -241,13 +241,13 @@ def map_function(
 
 
 def reserve_machines(topology: Topology, *, side_by_side: bool) -> AbstractContextManager[list[str]] | None:
-    """Reserve machines of the Ray cluster for a run; see `splitbrain.cluster.live.reservation.reserve`."""
+    """Reserve machines of the Ray cluster for a run; see `splitbrain.cluster.ray_fabric.reservation.reserve`."""
     reservation: AbstractContextManager[list[str]] | None = _imported(RESERVE)(topology, side_by_side=side_by_side)
     return reservation
 
 
 def runs_in_memory(hosts: int, nodes: int) -> int:
-    """How many runs of this size fit on this machine's Ray; see `splitbrain.cluster.live.memory.runs_that_fit`."""
+    """How many runs of this size fit on this machine's Ray; see `splitbrain.cluster.ray_fabric.memory.runs_that_fit`."""
     runs: int = _imported(RUNS_THAT_FIT)(hosts, nodes)
     return runs
 

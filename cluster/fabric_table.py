@@ -45,6 +45,8 @@ FABRIC_TABLE = {
         is_one_process=True,
     ),
     RAY: FabricRow(
-        "Ray", "splitbrain.cluster.live.fabric:run", "splitbrain.cluster.live.startup.cluster_start:ray_cluster"
+        "Ray",
+        "splitbrain.cluster.ray_fabric.fabric:run",
+        "splitbrain.cluster.ray_fabric.startup.cluster_start:ray_cluster",
     ),
 }

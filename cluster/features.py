@@ -54,7 +54,7 @@ def _not_built(root: Path) -> list[str]:
 def _ray() -> Iterator[str]:
     """Start a private Ray, and stop it."""
     try:
-        from splitbrain.cluster.live.startup.cluster_start import HERE, ray_cluster
+        from splitbrain.cluster.ray_fabric.startup.cluster_start import HERE, ray_cluster
 
         with ray_cluster(HERE):
             pass

@@ -20,7 +20,7 @@ class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
     """The cluster's regions, network and machines.
 
     A new field is a key of experiment files too: documents take its description from the comment behind it. Keys that
-    differ from their fields are in `ClusterFile` of `splitbrain.experiments.spec.models`.
+    differ from their fields are in `ClusterFile` of `splitbrain.experiments.define.spec.models`.
     """
 
     regions: tuple[str, ...]  # the region of each server, in order of id

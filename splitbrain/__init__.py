@@ -34,20 +34,20 @@ if TYPE_CHECKING:
     from splitbrain.cluster.sim.node_state import NodeState
     from splitbrain.cluster.sim.pending import Emitted, Pending, StepResult
     from splitbrain.comparing import Comparison, compare
-    from splitbrain.experiments.bad_request import BadRequest
-    from splitbrain.experiments.checkers.verdict import Verdict
-    from splitbrain.experiments.hunt.findings import Finding
-    from splitbrain.experiments.hunt.hunting import HuntResult
-    from splitbrain.experiments.judge.claims import JudgedClaim
-    from splitbrain.experiments.judge.judge import Judged
-    from splitbrain.experiments.notebook.plots import Plot
-    from splitbrain.experiments.recording.partial import NotRecorded
-    from splitbrain.experiments.recording.recording import Recording
-    from splitbrain.experiments.spec.problem import InvalidFile, Problem
-    from splitbrain.experiments.store.errors import DamagedRun, StoreError
-    from splitbrain.experiments.store.folder import StoredRun
-    from splitbrain.experiments.store.summary import Expected, GroupExpected
-    from splitbrain.experiments.testing.fixture import PytestFixture
+    from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
+    from splitbrain.experiments.measure.checkers.verdict import Verdict
+    from splitbrain.experiments.measure.recording.partial import NotRecorded
+    from splitbrain.experiments.measure.recording.recording import Recording
+    from splitbrain.experiments.results.judge.claims import JudgedClaim
+    from splitbrain.experiments.results.judge.judge import Judged
+    from splitbrain.experiments.results.store.errors import DamagedRun, StoreError
+    from splitbrain.experiments.results.store.folder import StoredRun
+    from splitbrain.experiments.results.store.summary import Expected, GroupExpected
+    from splitbrain.experiments.text.bad_request import BadRequest
+    from splitbrain.experiments.tools.search.hunt.findings import Finding
+    from splitbrain.experiments.tools.search.hunt.hunting import HuntResult
+    from splitbrain.experiments.tools.testing.fixture import PytestFixture
+    from splitbrain.experiments.views.notebook.plots import Plot
     from splitbrain.injected import InjectedFault, SentRequest
     from splitbrain.library import hunt, load_run, load_runs, run
     from splitbrain.results import Harm, Run, Runs

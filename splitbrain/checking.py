@@ -12,19 +12,19 @@ import msgspec
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.foreign import UNSAID, Options
-from splitbrain.experiments.checkers.linearizable.models import Model
-from splitbrain.experiments.checkers.verdict import Verdict, worst_of
-from splitbrain.experiments.formats.values import pairs
-from splitbrain.experiments.judge.judge import Judged
+from splitbrain.experiments.measure.checkers.checker import Checker
+from splitbrain.experiments.measure.checkers.columns import columns_of
+from splitbrain.experiments.measure.checkers.foreign import UNSAID, Options
+from splitbrain.experiments.measure.checkers.linearizable.models import Model
+from splitbrain.experiments.measure.checkers.verdict import Verdict, worst_of
+from splitbrain.experiments.measure.formats.values import pairs
+from splitbrain.experiments.results.judge.judge import Judged
+from splitbrain.experiments.results.store.folder import StoredRun, trusted
 from splitbrain.experiments.run import checking
 from splitbrain.experiments.run.checking import Read, Reading, Skipped
 from splitbrain.experiments.run.kept_code import running_code_of
 from splitbrain.experiments.run.own_checks import Subject, judge_by
-from splitbrain.experiments.store.folder import StoredRun, trusted
+from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.results import Run
 
 IN_MEMORY = "operations"  # in errors, in place of a file's name

@@ -12,24 +12,24 @@ from splitbrain.lazy_exports import lazy_exports
 if TYPE_CHECKING:
     from splitbrain.actors.history import Operation, Outcome
     from splitbrain.actors.message import Value
-    from splitbrain.experiments.checkers.checker import Checker
-    from splitbrain.experiments.checkers.linearizable.models.base import REFUSED, UNSEEN, Model
-    from splitbrain.experiments.checkers.linearizable.models.collections import (
+    from splitbrain.experiments.measure.checkers.checker import Checker
+    from splitbrain.experiments.measure.checkers.linearizable.models.base import REFUSED, UNSEEN, Model
+    from splitbrain.experiments.measure.checkers.linearizable.models.collections import (
         Counter,
         FifoQueue,
         Set,
         Stack,
         UnorderedQueue,
     )
-    from splitbrain.experiments.checkers.linearizable.models.key_value import CasRegister, KeyValue, Register
-    from splitbrain.experiments.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
-    from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
-    from splitbrain.experiments.checkers.own.run import FinishedRun, MissingData, Server
-    from splitbrain.experiments.checkers.verdict import Verdict
-    from splitbrain.experiments.checkers.violation import OperationRef, Violation
-    from splitbrain.experiments.metrics.sample import Metric, Sample
-    from splitbrain.experiments.recording.meters import Reading
-    from splitbrain.experiments.recording.recording import FaultRecord, Observed, Recording
+    from splitbrain.experiments.measure.checkers.linearizable.models.key_value import CasRegister, KeyValue, Register
+    from splitbrain.experiments.measure.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
+    from splitbrain.experiments.measure.checkers.linearizable.models.registers import MultiRegister
+    from splitbrain.experiments.measure.checkers.own.run import FinishedRun, MissingData, Server
+    from splitbrain.experiments.measure.checkers.verdict import Verdict
+    from splitbrain.experiments.measure.checkers.violation import OperationRef, Violation
+    from splitbrain.experiments.measure.metrics.sample import Metric, Sample
+    from splitbrain.experiments.measure.recording.meters import Reading
+    from splitbrain.experiments.measure.recording.recording import FaultRecord, Observed, Recording
 else:
     __getattr__, __dir__ = lazy_exports(__name__)
 

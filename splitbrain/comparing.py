@@ -9,15 +9,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import builder, comparison, named, sides
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.by_phase.user_table import user_table
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.document import document_of
 from splitbrain.experiments.compare.titles import name_sides
-from splitbrain.experiments.notebook.design_frame import design_frame, require_pandas
-from splitbrain.experiments.store.lost import lost_runs
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.notebook.design_frame import design_frame, require_pandas
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ class Comparison:
 
     def _repr_html_(self) -> str:
         """The page in a frame of its own, so that its styles and scripts can't reach the notebook."""
-        from splitbrain.experiments.report.bundle import with_runs  # here: it loads DuckDB
+        from splitbrain.experiments.views.report.bundle import with_runs  # here: it loads DuckDB
 
         with UserImports():
             page = with_runs(self._sides, {}, lost=self._compared.lost, metrics=self._metrics)
@@ -55,8 +55,8 @@ class Comparison:
 
     def text(self, *, full: bool = False) -> str:
         """What `splitbrain compare` prints, or with `full` what `--full` does."""
-        from splitbrain.experiments.cli.output import console  # here: they load click and rich
         from splitbrain.experiments.compare.view import print_comparison
+        from splitbrain.experiments.views.terminal.output import console  # here: they load click and rich
 
         out = StringIO()
         print_comparison(console(out), self._compared, full=full, requested=bool(self._metrics))

@@ -8,7 +8,7 @@ from splitbrain.actors.flow import failure
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.cluster.journal import Entry
-from splitbrain.experiments.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.setting_text import duration_text
 
 if TYPE_CHECKING:
     from splitbrain.simulation import Simulation

@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.hunt.hunting import HuntResult
     from splitbrain.experiments.run.request import Changes, RunRequest
+    from splitbrain.experiments.tools.search.hunt.hunting import HuntResult
 
 
 def run(
@@ -74,12 +74,12 @@ def run(
 def _run_all(wanted: RunRequest, changes: Changes, store: Path, address: str | None, jobs: int | None) -> Runs:
     """Run all plans that were asked for; the first that fails or is interrupted raises."""
     from splitbrain.cluster.fabric import FabricError, unwatched
-    from splitbrain.experiments.judge.group import judgement_of
+    from splitbrain.experiments.define.spec import InvalidFile
+    from splitbrain.experiments.results.judge.group import judgement_of
+    from splitbrain.experiments.results.store import open_run
+    from splitbrain.experiments.results.store.folder import trusted
     from splitbrain.experiments.run.batch import Batch, run_batch
     from splitbrain.experiments.run.beginning import begin_group, is_table
-    from splitbrain.experiments.spec import InvalidFile
-    from splitbrain.experiments.store import open_run
-    from splitbrain.experiments.store.folder import trusted
 
     with begin_group(wanted, changes, store) as begun:
         group, wanted, ended, _ = begun
@@ -148,12 +148,12 @@ def hunt(
 
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
     """
-    from splitbrain.experiments.hunt.attempt import Effort
-    from splitbrain.experiments.hunt.hunting import hunt as search
-    from splitbrain.experiments.hunt.hunting import read_target
+    from splitbrain.experiments.define.spec.catalogue import experiment_file
+    from splitbrain.experiments.define.spec.fields import MAX_SEED
     from splitbrain.experiments.run.kept_code import folder_of, running_code_of
-    from splitbrain.experiments.spec.catalogue import experiment_file
-    from splitbrain.experiments.spec.fields import MAX_SEED
+    from splitbrain.experiments.tools.search.hunt.attempt import Effort
+    from splitbrain.experiments.tools.search.hunt.hunting import hunt as search
+    from splitbrain.experiments.tools.search.hunt.hunting import read_target
 
     if isinstance(experiment, Mapping):
         raise BadRequest("hunt takes a file or the name of a built-in experiment; write the mapping to a YAML file")
@@ -188,8 +188,8 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
 
     Raises: StoreError if there is no such run, or it can't be read.
     """
-    from splitbrain.experiments.store import StoreError, find_run
-    from splitbrain.experiments.store.folder import trusted
+    from splitbrain.experiments.results.store import StoreError, find_run
+    from splitbrain.experiments.results.store.folder import trusted
 
     with UserImports():
         try:
@@ -202,7 +202,7 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
 
 
 def _names_runs(store: Path, name: str) -> bool:
-    from splitbrain.experiments.store import StoreError, find_runs
+    from splitbrain.experiments.results.store import StoreError, find_runs
 
     try:
         return bool(find_runs(store, name))
@@ -245,7 +245,7 @@ def load_runs(
         BadRequest: a filter is wrong, or no run matches.
         StoreError: a name matches nothing or is ambiguous, or a run can't be read.
     """
-    from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
+    from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
 
     given = [*_as_list(name), *_as_list(names)]
     if name is not None and not given:
@@ -285,10 +285,10 @@ def _selection(parts: Sequence[Runs]) -> Runs:
 
 
 def _load_named(name: str, store: Path) -> Runs:
-    from splitbrain.experiments.judge.group import judgement_of
-    from splitbrain.experiments.store import find_runs
-    from splitbrain.experiments.store.lost import lost_runs, names_group
-    from splitbrain.experiments.store.marks import read_marks
+    from splitbrain.experiments.results.judge.group import judgement_of
+    from splitbrain.experiments.results.store import find_runs
+    from splitbrain.experiments.results.store.lost import lost_runs, names_group
+    from splitbrain.experiments.results.store.marks import read_marks
 
     with UserImports():
         found = find_runs(store, name)

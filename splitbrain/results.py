@@ -12,12 +12,12 @@ if TYPE_CHECKING:
     import pandas
 
     from splitbrain.checking import Checked
-    from splitbrain.experiments.checkers.verdict import Verdict
-    from splitbrain.experiments.judge.claims import JudgedClaim
-    from splitbrain.experiments.notebook.plots import Plot
-    from splitbrain.experiments.recording import Recording
-    from splitbrain.experiments.store import StoredRun
-    from splitbrain.experiments.store.summary import GroupExpected
+    from splitbrain.experiments.measure.checkers.verdict import Verdict
+    from splitbrain.experiments.measure.recording import Recording
+    from splitbrain.experiments.results.judge.claims import JudgedClaim
+    from splitbrain.experiments.results.store import StoredRun
+    from splitbrain.experiments.results.store.summary import GroupExpected
+    from splitbrain.experiments.views.notebook.plots import Plot
 
 
 class Harm(NamedTuple):
@@ -85,10 +85,10 @@ class Run(NamedTuple):
 
     def recording(self) -> Recording:
         """Operations, events and faults. Raises StoreError if they can't be read."""
+        from splitbrain.experiments.results.store import open_run
+        from splitbrain.experiments.results.store.folder import trusted
+        from splitbrain.experiments.results.store.recorded import recording_of
         from splitbrain.experiments.run.kept_code import running_code_of
-        from splitbrain.experiments.store import open_run
-        from splitbrain.experiments.store.folder import trusted
-        from splitbrain.experiments.store.recorded import recording_of
 
         stored = open_run(self.stored.path)  # it may have ended since
         if not self.stored.is_trusted:
@@ -106,9 +106,9 @@ class Run(NamedTuple):
         from msgspec.structs import asdict
 
         from splitbrain.checking import Checked
+        from splitbrain.experiments.results.store.recorded import recording_of
         from splitbrain.experiments.run.kept_code import running_code_of
         from splitbrain.experiments.run.recheck import recheck
-        from splitbrain.experiments.store.recorded import recording_of
 
         with UserImports(), running_code_of(self.stored.path if self.stored.is_trusted else None, say=lambda _: None):
             return Checked(**asdict(recheck(self.stored, recording_of(self.stored))))
@@ -122,14 +122,14 @@ class Run(NamedTuple):
 
         Raises: KeyError for any other kind, StoreError if the recording can't be read.
         """
-        from splitbrain.experiments.notebook.plots import PLOTS
+        from splitbrain.experiments.views.notebook.plots import PLOTS
 
         return PLOTS[kind](self.recording())
 
 
 def _harms(run: StoredRun, field: str) -> list[Harm]:
-    from splitbrain.experiments.harms.phrases import harm_text
-    from splitbrain.experiments.survival.calm_runs import measured_in_group
+    from splitbrain.experiments.results.harms.phrases import harm_text
+    from splitbrain.experiments.results.survival.calm_runs import measured_in_group
 
     summary = measured_in_group(run).summary
     if summary is None or (impact := summary.impact) is None:
@@ -180,7 +180,7 @@ class Runs(NamedTuple):
 
     def metrics(self) -> list[dict[str, Any]]:
         """One row per run: its variant, seed, parameters and all its metrics."""
-        from splitbrain.experiments.notebook.frames import summary_rows
+        from splitbrain.experiments.views.notebook.frames import summary_rows
 
         return summary_rows([run.stored for run in self.runs])
 
@@ -203,7 +203,7 @@ class Runs(NamedTuple):
         The keys are those of a cell in JSON: `scenario`, `design`, `harms`, `usual_harms`, `outages`, `downtime_ms`,
         `place`, `marks`, `run` and `places`.
         """
-        from splitbrain.experiments.survival.builder import survival_of
+        from splitbrain.experiments.results.survival.builder import survival_of
 
         table = survival_of((run.stored.plan, run.stored.summary) for run in self.runs if run.stored.summary)
         return table.records() if table else []
@@ -214,12 +214,12 @@ class Runs(NamedTuple):
 
     def plot(self, metric: str = "latency_p50_ms") -> Plot:
         """A plot of one metric with a dot per run, and a row for each design, named as `compare` names it."""
-        from splitbrain.experiments.notebook.design_plot import design_plot
+        from splitbrain.experiments.views.notebook.design_plot import design_plot
 
         with UserImports():
             return design_plot([run.stored for run in self.runs], metric)
 
     def _relation(self, table: str) -> duckdb.DuckDBPyRelation:
-        from splitbrain.experiments.notebook.frames import relation
+        from splitbrain.experiments.views.notebook.frames import relation
 
         return relation([run.stored for run in self.runs], table)

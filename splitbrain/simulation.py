@@ -17,8 +17,11 @@ from splitbrain.cluster.sim.interrupts import watched
 from splitbrain.cluster.sim.node_state import NodeState
 from splitbrain.cluster.sim.pending import Pending, StepResult
 from splitbrain.cluster.sim.simulation import Phase
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.store.folder import trusted
+from splitbrain.experiments.results.store.user_code import kept_code
 from splitbrain.experiments.run.execute import execute, new_group
 from splitbrain.experiments.run.kept_code import folder_of, running_code_of
 from splitbrain.experiments.run.manual_messages import message_keys
@@ -27,11 +30,8 @@ from splitbrain.experiments.run.pinned_code import PinnedCode
 from splitbrain.experiments.run.request import Changes, only_plan, plans_of, plans_of_mapping
 from splitbrain.experiments.run.stepped_run import SteppedRun
 from splitbrain.experiments.run.unmet_condition import circumstances
-from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.setting_text import duration_text
-from splitbrain.experiments.store import open_run
-from splitbrain.experiments.store.folder import trusted
-from splitbrain.experiments.store.user_code import kept_code
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.injected import InjectedFault, SentRequest
 from splitbrain.results import Run
 

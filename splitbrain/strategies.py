@@ -16,10 +16,16 @@ from typing import Any
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.hunt.fault_choices import AMOUNTS, Choice, FaultChoices, document_of, fault_choices
-from splitbrain.experiments.hunt.fault_limits import clamped
-from splitbrain.experiments.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.search.hunt.fault_choices import (
+    AMOUNTS,
+    Choice,
+    FaultChoices,
+    document_of,
+    fault_choices,
+)
+from splitbrain.experiments.tools.search.hunt.fault_limits import clamped
 
 try:
     from hypothesis import strategies as st

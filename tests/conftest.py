@@ -60,10 +60,10 @@ def pytest_collection_finish() -> None:
 @pytest.fixture(scope="session")
 def ray_session() -> Iterator[None]:
     """One Ray for all tests. Its workers are forks, whatever files of users earlier tests have loaded."""
-    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+    from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
     with ExitStack() as stack:
-        with patch("splitbrain.cluster.live.startup.lean_start.loaded_sources", tuple):
+        with patch("splitbrain.cluster.ray_fabric.startup.lean_start.loaded_sources", tuple):
             stack.enter_context(ray_cluster(None))
         yield
 

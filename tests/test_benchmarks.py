@@ -12,8 +12,8 @@ from splitbrain.actors.protocols.raft.messages import AppendEntries
 from splitbrain.benchmarks import appends, groups, load, overload, sim_scale
 from splitbrain.benchmarks.heap_loop import UnevenLoop
 from splitbrain.cluster.fabric import ActorSpec, Setup
-from splitbrain.experiments.checkers.foreign import Options, judge
-from splitbrain.experiments.formats import read_history
+from splitbrain.experiments.measure.checkers.foreign import Options, judge
+from splitbrain.experiments.measure.formats import read_history
 
 
 def test_a_window_of_writes_is_answered() -> None:

@@ -16,28 +16,28 @@ ALLOWED = {
     "logs that grow, and are read up to their last whole record": [
         "cluster/engine/flight.py:__init__",
         "cluster/journal.py:__init__",
-        "cluster/live/coordination/coordinator.py",
-        "cluster/live/hosts/file_disk.py",
-        "cluster/live/run_folder.py:write_blocks",
-        "experiments/tip/probes.py:_keep",
+        "cluster/ray_fabric/coordination/coordinator.py",
+        "cluster/ray_fabric/hosts/file_disk.py",
+        "cluster/ray_fabric/run_folder.py:write_blocks",
+        "experiments/tools/capacity/tip/probes.py:_keep",
     ],
-    "locks, which stay empty": ["experiments/store/groups.py:_lock"],
+    "locks, which stay empty": ["experiments/results/store/groups.py:_lock"],
     "they are given a draft": [
-        "experiments/store/parquet_file.py:__init__",
-        "experiments/store/tables.py:write_rows_of",
+        "experiments/results/store/parquet_file.py:__init__",
+        "experiments/results/store/tables.py:write_rows_of",
     ],
     "in temporary folders or in memory": [
         "cluster/sim/trace.py:__init__",
         "experiments/catalog/cassandra_server.py:fetch",
-        "experiments/recording/collected.py",
+        "experiments/measure/recording/collected.py",
         "experiments/run/twice.py",
-        "experiments/store/archive.py:pack",
+        "experiments/run/archive.py:pack",
     ],
     "files of containers, which no later command reads as a record": [
         "cluster/processes/",
         "experiments/catalog/cassandra_server.py:setup",
     ],
-    "for `make docs`": [f"experiments/reference/{name}.py" for name in ("documents", "picture", "samples")],
+    "for `make docs`": [f"experiments/views/reference/{name}.py" for name in ("documents", "picture", "samples")],
 }
 
 

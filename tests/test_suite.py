@@ -92,7 +92,7 @@ def test_the_budget_limits_only_the_further_cases(rotation, budget_s):
 
 @skip_without("git")
 def test_ci_runs_the_core_the_releases_and_what_has_changed_whole(run_suite, tmp_path):
-    folders = {"core": "chaos", "released": "released", "store": "experiments/store", "cli": "cli", "ui": "ui"}
+    folders = {"core": "chaos", "released": "released", "store": "experiments/results/store", "cli": "cli", "ui": "ui"}
     for name, folder in folders.items():
         file = tmp_path / f"tests/{folder}/test_{name}.py"
         file.parent.mkdir(parents=True)
@@ -118,7 +118,7 @@ def test_ci_runs_the_core_the_releases_and_what_has_changed_whole(run_suite, tmp
     assert run_whole("-m", "core") == {"core"}
     assert run_whole("--rotation=1", "--base=old") == set(folders), "without git, everything counts as changed"
     git("init", "add .", "commit -m old", "tag old")
-    change("experiments/store")
+    change("experiments/results/store")
     git("add .", "commit -m new")
     change("experiments/cli")
     assert run_whole("--rotation=1", "--base=old") == {"core", "released", "store", "cli"}
@@ -127,8 +127,8 @@ def test_ci_runs_the_core_the_releases_and_what_has_changed_whole(run_suite, tmp
 @pytest.mark.parametrize(
     ("changed", "test_file", "is_selected"),
     [
-        ("experiments/spec/hints/a.py", "tests/experiments/spec/test_a.py", True),
-        ("experiments/folding.py", "tests/experiments/spec/test_a.py", False),
+        ("experiments/define/spec/hints/a.py", "tests/experiments/spec/test_a.py", True),
+        ("experiments/text/folding.py", "tests/experiments/spec/test_a.py", False),
         ("actors/services/log/a.py", "tests/actors/services/test_a.py", False),
         ("cluster/processes/stepper/a.c", "tests/servers/test_a.py", True),
         ("tests/cli/conftest.py", "tests/cli/test_a.py", True),

@@ -17,9 +17,9 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.benchmarks import BENCHES
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.cli import COMMANDS, HELP, SECTIONS
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 ROOT = Path(splitbrain.__file__).parent
 
@@ -71,8 +71,9 @@ LISTED = {
     "chaos/faults": files_of(FAULTS.values()),
     "chaos/zoo": files_of(kind for kinds in MUTANTS.values() for kind in kinds.values())
     | {"chaos/zoo/__init__.py", "chaos/zoo/needs.py"},
-    "experiments/checkers": files_of(row.function for row in CHECKERS.values()) | files_named(COMMANDS.values()),
-    "experiments/workloads": files_of(WORKLOADS.values()) | files_named(COMMANDS.values()),
+    "experiments/measure/checkers": files_of(row.function for row in CHECKERS.values())
+    | files_named(COMMANDS.values()),
+    "experiments/measure/workloads": files_of(WORKLOADS.values()) | files_named(COMMANDS.values()),
     "experiments/cli": files_named(COMMANDS.values())
     | {"experiments/cli/manual_pages.py", "experiments/cli/formats_page.py"},  # `make docs` uses them
     "benchmarks": files_named(BENCHES.values())

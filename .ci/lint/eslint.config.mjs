@@ -50,7 +50,7 @@ function joined(script, scripts) {
   };
 }
 
-const scripts = ["experiments/report/page", "experiments/ui/static"].flatMap(scriptsIn);
+const scripts = ["experiments/views/report/page", "experiments/tools/ui/static"].flatMap(scriptsIn);
 
 export default [
   js.configs.recommended,

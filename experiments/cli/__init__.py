@@ -19,8 +19,8 @@ from importlib import import_module
 
 import click
 
-from splitbrain.experiments.folding import folded, print_to_stderr, screen_width
 from splitbrain.experiments.run.collecting import SELDOM, own_process
+from splitbrain.experiments.text.folding import folded, print_to_stderr, screen_width
 
 COMMANDS = {
     "run": "splitbrain.experiments.cli.run:run",
@@ -28,9 +28,9 @@ COMMANDS = {
     "export": "splitbrain.experiments.cli.export:export",
     "compare": "splitbrain.experiments.cli.compare:compare",
     "report": "splitbrain.experiments.cli.report:report",
-    "ui": "splitbrain.experiments.cli.ui:ui",
+    "ui": "splitbrain.experiments.cli.tools.ui:ui",
     "list": "splitbrain.experiments.cli.list:list_runs",
-    "trace": "splitbrain.experiments.cli.trace:trace",
+    "trace": "splitbrain.experiments.cli.tools.trace:trace",
     "grafana": "splitbrain.experiments.cli.grafana:grafana",
     "prometheus": "splitbrain.experiments.cli.prometheus:prometheus",
     "show": "splitbrain.experiments.cli.show:show",
@@ -39,23 +39,23 @@ COMMANDS = {
     "sql": "splitbrain.experiments.cli.sql:sql",
     "rm": "splitbrain.experiments.cli.rm:rm",
     "gc": "splitbrain.experiments.cli.gc:gc",
-    "hunt": "splitbrain.experiments.cli.hunt:hunt_command",
-    "explore": "splitbrain.experiments.cli.explore:explore_command",
-    "maelstrom": "splitbrain.experiments.cli.maelstrom:maelstrom",
-    "mystery": "splitbrain.experiments.cli.mystery:mystery_command",
-    "replay": "splitbrain.experiments.cli.replay:replay_command",
-    "why": "splitbrain.experiments.cli.why:why",
+    "hunt": "splitbrain.experiments.cli.tools.hunt:hunt_command",
+    "explore": "splitbrain.experiments.cli.tools.explore:explore_command",
+    "maelstrom": "splitbrain.experiments.cli.tools.maelstrom:maelstrom",
+    "mystery": "splitbrain.experiments.cli.tools.mystery:mystery_command",
+    "replay": "splitbrain.experiments.cli.tools.replay:replay_command",
+    "why": "splitbrain.experiments.cli.tools.why:why",
     "validate": "splitbrain.experiments.cli.validate:validate",
     "sweep": "splitbrain.experiments.cli.sweep:sweep",
-    "tip": "splitbrain.experiments.cli.tip:tip",
-    "place": "splitbrain.experiments.cli.place:place",
-    "size": "splitbrain.experiments.cli.size:size",
-    "claims": "splitbrain.experiments.cli.claims:claims",
+    "tip": "splitbrain.experiments.cli.tools.tip:tip",
+    "place": "splitbrain.experiments.cli.tools.place:place",
+    "size": "splitbrain.experiments.cli.tools.size:size",
+    "claims": "splitbrain.experiments.cli.tools.claims:claims",
     "new": "splitbrain.experiments.cli.new:new",
     "explain": "splitbrain.experiments.cli.explain:explain",
     "schema": "splitbrain.experiments.cli.schema:schema",
-    "bench": "splitbrain.experiments.cli.bench:bench",
-    "calibrate": "splitbrain.experiments.cli.calibrate:calibrate",
+    "bench": "splitbrain.experiments.cli.tools.bench:bench",
+    "calibrate": "splitbrain.experiments.cli.tools.calibrate:calibrate",
     "doctor": "splitbrain.experiments.cli.doctor:doctor",
 }
 
@@ -164,7 +164,7 @@ def _with_hint(command: str) -> str:
 def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> None:
     """Print the version and exit, if --version was given."""
     if wanted:
-        from splitbrain.experiments.reference.version import version_text
+        from splitbrain.experiments.views.reference.version import version_text
 
         click.echo(folded(version_text(), screen_width(sys.stdout)))
         context.exit()

@@ -13,22 +13,20 @@ import click
 import msgspec
 from rich.console import Console
 
-from splitbrain.experiments.anomalies.anomaly import lines_of
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers import foreign
-from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.foreign import UNSAID, Options
-from splitbrain.experiments.checkers.picture import svg_picture
-from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, run_label, store_option
-from splitbrain.experiments.cli.run_view import print_broken, print_untested, verdicts_table, word
 from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
-from splitbrain.experiments.exporters.files import write_lines
-from splitbrain.experiments.formats import FORMATS
-from splitbrain.experiments.formats.values import TOO_DEEP, TooDeep, freeze
-from splitbrain.experiments.plan.repeatable import known_to_repeat
-from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.define.plan.repeatable import known_to_repeat
+from splitbrain.experiments.measure.checkers import foreign
+from splitbrain.experiments.measure.checkers.columns import columns_of
+from splitbrain.experiments.measure.checkers.foreign import UNSAID, Options
+from splitbrain.experiments.measure.checkers.picture import svg_picture
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.formats import FORMATS
+from splitbrain.experiments.measure.formats.values import TOO_DEEP, TooDeep, freeze
+from splitbrain.experiments.results.anomalies.anomaly import lines_of
+from splitbrain.experiments.results.store import load_recording
+from splitbrain.experiments.results.store.description import is_run_folder
+from splitbrain.experiments.results.store.folder import RUN_LINK, trusted
 from splitbrain.experiments.run.checking import (
     TIMEOUT_S,
     Read,
@@ -45,9 +43,11 @@ from splitbrain.experiments.run.checking import (
     run_named,
     seconds,
 )
-from splitbrain.experiments.store import load_recording
-from splitbrain.experiments.store.description import is_run_folder
-from splitbrain.experiments.store.folder import RUN_LINK, trusted
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.exporters.files import write_lines
+from splitbrain.experiments.views.terminal.output import NOT_OK, OK, Answer, answering, run_label, store_option
+from splitbrain.experiments.views.terminal.run_view import print_broken, print_untested, verdicts_table, word
 
 SHOWN_SKIPS = 5
 GRACE_S = 0.4  # extra time in which a checker can report how far it got

@@ -8,10 +8,8 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_output
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
 from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, is_json_output, store_option
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.document import document_of
 from splitbrain.experiments.compare.gate import gate_of
@@ -19,8 +17,10 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.named import select_sides
 from splitbrain.experiments.compare.view import print_comparison
-from splitbrain.experiments.exporters.files import writing
-from splitbrain.experiments.store.filters import NO_FILTER
+from splitbrain.experiments.results.store.filters import NO_FILTER
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.terminal.output import NOT_OK, OK, Answer, answering, is_json_output, store_option
 
 FAIL_ON = ("worse", "change")
 

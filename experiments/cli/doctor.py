@@ -8,9 +8,16 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.features import FEATURES
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, interrupt_on_signals, plain_table
-from splitbrain.experiments.printable import printable
-from splitbrain.experiments.store.origin import commit, machine, versions
+from splitbrain.experiments.results.store.origin import commit, machine, versions
+from splitbrain.experiments.text.printable import printable
+from splitbrain.experiments.views.terminal.output import (
+    NOT_OK,
+    OK,
+    Answer,
+    answering,
+    interrupt_on_signals,
+    plain_table,
+)
 
 
 @click.command

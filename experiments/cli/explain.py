@@ -9,16 +9,16 @@ from typing import Any
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.claims.terms import explained
-from splitbrain.experiments.cli.output import Answer, answering, is_json_output, plain_table
-from splitbrain.experiments.folding import screen_width
-from splitbrain.experiments.near_words import comes_near
-from splitbrain.experiments.reference import glossary
-from splitbrain.experiments.spec.hints.samples import sample_step
-from splitbrain.experiments.spec.hints.values import flow
-from splitbrain.experiments.spec.messages import SIMILAR_SYSTEMS
-from splitbrain.experiments.spec.short_forms import WORKLOAD_ALIASES
+from splitbrain.experiments.define.spec.hints.samples import sample_step
+from splitbrain.experiments.define.spec.hints.values import flow
+from splitbrain.experiments.define.spec.messages import SIMILAR_SYSTEMS
+from splitbrain.experiments.define.spec.short_forms import WORKLOAD_ALIASES
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import screen_width
+from splitbrain.experiments.text.near_words import comes_near
+from splitbrain.experiments.tools.learn.claims.terms import explained
+from splitbrain.experiments.views.reference import glossary
+from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, plain_table
 
 MOST_SHOWN = 3  # experiments that use a name
 

@@ -9,18 +9,18 @@ import click
 from rich.console import Console
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.output import Answer, answering, incomplete, is_json_output, store_option
-from splitbrain.experiments.exporters.files import write_lines, writing
-from splitbrain.experiments.formats.writing import edn_lines, json_lines
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording.final_phase import final_servers
-from splitbrain.experiments.store import find_run, find_runs, load_recording
-from splitbrain.experiments.store.index import Entry, entries
-from splitbrain.experiments.store.lost import lost_runs
-from splitbrain.experiments.store.query import QueryError, write
-from splitbrain.experiments.store.views import VIEWS
+from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.measure.recording.final_phase import final_servers
+from splitbrain.experiments.results.store import find_run, find_runs, load_recording
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.results.store.query import QueryError, write
+from splitbrain.experiments.results.store.views import VIEWS
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.exporters.files import write_lines, writing
+from splitbrain.experiments.views.terminal.omissions import Omissions
+from splitbrain.experiments.views.terminal.output import Answer, answering, incomplete, is_json_output, store_option
 
 WRITERS: dict[str, Callable[[Sequence[Operation], Container[int]], Iterator[str]]] = {
     "edn": edn_lines,

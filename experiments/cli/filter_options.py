@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 import click
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.experiments.store.filters import STATES, RunFilter
+from splitbrain.experiments.results.store.filters import STATES, RunFilter
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 

@@ -3,9 +3,9 @@
 tests/documents/test_formats_page.py compares the page's hand-written tables with the code.
 """
 
-from splitbrain.experiments.exporters.families import FAMILIES, Family
-from splitbrain.experiments.formats.fields import NAMES
-from splitbrain.experiments.reference.markup import code_list, fill_page, table
+from splitbrain.experiments.measure.formats.fields import NAMES
+from splitbrain.experiments.results.meters.families import FAMILIES, Family
+from splitbrain.experiments.views.reference.markup import code_list, fill_page, table
 
 _FIELD_MEANINGS = {
     "client": "the caller",

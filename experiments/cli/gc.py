@@ -5,12 +5,12 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, plain_table, store_option
-from splitbrain.experiments.cli.whole_number import WholeNumber
-from splitbrain.experiments.store.cache_files import remove_files
-from splitbrain.experiments.store.errors import StoreError
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.removal import prepare_removal, remove, size_text, unneeded
+from splitbrain.experiments.results.store.cache_files import remove_files
+from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.removal import prepare_removal, remove, size_text, unneeded
+from splitbrain.experiments.views.terminal.output import NOT_OK, OK, Answer, answering, plain_table, store_option
+from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 SHOWN = 30
 
@@ -85,6 +85,6 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
 
 
 def _age_ns(text: str | None) -> int | None:
-    from splitbrain.experiments.cli.durations import option_ns
+    from splitbrain.experiments.views.terminal.durations import option_ns
 
     return None if text is None else option_ns("--older-than", text, "write 30d or 12h")

@@ -7,23 +7,23 @@ from typing import Any
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.grafana_content import Content, sampled
-from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.cli.prometheus import with_harms_as_shown
-from splitbrain.experiments.exporters.grafana.dashboard import dashboard_uid
-from splitbrain.experiments.exporters.grafana.provisioning import write_dashboard, write_provider, write_source
-from splitbrain.experiments.exporters.grafana.selection import selected_source
-from splitbrain.experiments.exporters.grafana.server import Grafana, GrafanaError
-from splitbrain.experiments.exporters.grafana.sources import SourceOptions, choose_source
-from splitbrain.experiments.exporters.remote_write import Receiver, send_runs
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.spec.catalogue import experiment_file
-from splitbrain.experiments.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.store.lost import lost_runs
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.spec.catalogue import experiment_file
+from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard_uid
+from splitbrain.experiments.views.exporters.grafana.provisioning import write_dashboard, write_provider, write_source
+from splitbrain.experiments.views.exporters.grafana.selection import selected_source
+from splitbrain.experiments.views.exporters.grafana.server import Grafana, GrafanaError
+from splitbrain.experiments.views.exporters.grafana.sources import SourceOptions, choose_source
+from splitbrain.experiments.views.exporters.remote_write import Receiver, send_runs
+from splitbrain.experiments.views.terminal.omissions import Omissions
+from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
 
 TOKEN_VARIABLE = "GRAFANA_TOKEN"
 

@@ -5,29 +5,29 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Literal, NamedTuple
 
-from splitbrain.experiments.cli.group_answer import judged_together
-from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.plain_console import PlainConsole
 from splitbrain.experiments.cli.prometheus import count_omitted_groups, series
-from splitbrain.experiments.cli.screen import print_screen
-from splitbrain.experiments.cli.survival_screen import print_survival
 from splitbrain.experiments.compare.sides import as_in_file
-from splitbrain.experiments.exporters.about import point_label
-from splitbrain.experiments.exporters.grafana import dashboard as made
-from splitbrain.experiments.exporters.grafana.live_panels import live_panels
-from splitbrain.experiments.exporters.grafana.panels import Panel, meter_panels, panels_of, panels_with
-from splitbrain.experiments.exporters.openmetrics import SECOND, Series
-from splitbrain.experiments.exporters.remote_write import Sent
-from splitbrain.experiments.judge.group import GroupJudgement
-from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.plan import Plan, point_name
-from splitbrain.experiments.plan.scenarios import scenario_of
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.define.plan import Plan, point_name
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.results.judge.group import GroupJudgement
+from splitbrain.experiments.results.meters.about import point_label
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun, load_recording
+from splitbrain.experiments.results.survival.builder import survival_of
+from splitbrain.experiments.results.survival.harm_table import harm_table
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.store import StoredRun, load_recording
-from splitbrain.experiments.survival.builder import survival_of
-from splitbrain.experiments.survival.harm_table import harm_table
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.exporters.grafana import dashboard as made
+from splitbrain.experiments.views.exporters.grafana.live_panels import live_panels
+from splitbrain.experiments.views.exporters.grafana.panels import Panel, meter_panels, panels_of, panels_with
+from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series
+from splitbrain.experiments.views.exporters.remote_write import Sent
+from splitbrain.experiments.views.terminal.group_answer import judged_together
+from splitbrain.experiments.views.terminal.omissions import Omissions
+from splitbrain.experiments.views.terminal.plain_console import PlainConsole
+from splitbrain.experiments.views.terminal.screen import print_screen
+from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
 DAY_NS = 86_400 * SECOND
 MAX_PERIOD_DAYS = 14  # with its margins and its lookback, a query then reads less than the 30 days of hosted services

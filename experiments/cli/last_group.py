@@ -2,10 +2,10 @@
 
 from pathlib import Path
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.store import StoredRun, StoreError
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.naming import groups_by_experiment, looked_in
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.naming import groups_by_experiment, looked_in
+from splitbrain.experiments.text.bad_request import BadRequest
 
 
 def last_group(store: Path) -> str:
@@ -26,6 +26,6 @@ def nothing_to_compare(store: Path, last: StoredRun) -> BadRequest:
 
 
 def _command(arguments: str, store: Path) -> str:
-    from splitbrain.experiments.cli.group_view import store_option_of  # lazy: only for errors
+    from splitbrain.experiments.views.terminal.group_view import store_option_of  # lazy: only for errors
 
     return f"splitbrain {arguments}{store_option_of(store)}"

@@ -6,7 +6,6 @@ from typing import Any
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.filter_options import filter_options
 from splitbrain.experiments.cli.list_columns import sorted_runs
 from splitbrain.experiments.cli.list_groups import groups_of, print_rest
@@ -14,15 +13,16 @@ from splitbrain.experiments.cli.list_topics import BY_TOPIC, by_topic
 from splitbrain.experiments.cli.list_view import NARROWEST as NARROWEST
 from splitbrain.experiments.cli.list_view import STYLES as STYLES
 from splitbrain.experiments.cli.list_view import print_runs
-from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
-from splitbrain.experiments.cli.whole_number import WholeNumber
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.printable import one_line
-from splitbrain.experiments.store.filters import STATES as STATES
-from splitbrain.experiments.store.filters import RunFilter, filtered
-from splitbrain.experiments.store.index import Entry, entries
-from splitbrain.experiments.store.listed_plans import ListedPlans
-from splitbrain.experiments.store.naming import looked_in
+from splitbrain.experiments.results.store.filters import STATES as STATES
+from splitbrain.experiments.results.store.filters import RunFilter, filtered
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.listed_plans import ListedPlans
+from splitbrain.experiments.results.store.naming import looked_in
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.printable import one_line
+from splitbrain.experiments.views.terminal.output import Answer, answering, plain_table, store_option
+from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 ON_SCREEN = 20  # runs in a terminal, without --limit
 WHAT = (
@@ -117,8 +117,8 @@ def list_runs(
 
 def _list_builtins(what: str) -> Answer:
     """List the built-in names of one kind, each with a one-line description."""
-    from splitbrain.experiments.claims.terms import claims
-    from splitbrain.experiments.reference import glossary
+    from splitbrain.experiments.tools.learn.claims.terms import claims
+    from splitbrain.experiments.views.reference import glossary
 
     terms = list({**glossary.LISTS, "claims": claims}[what]())
 

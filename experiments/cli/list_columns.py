@@ -5,18 +5,18 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.list_groups import when
-from splitbrain.experiments.cli.output import run_label
-from splitbrain.experiments.metric_titles import short_value, title_of
-from splitbrain.experiments.metrics.reading import is_lower_bound
-from splitbrain.experiments.over_seeds import bounded
-from splitbrain.experiments.plan.plan import last_word, plain_text
-from splitbrain.experiments.store.description import SUMMARY, decoded, read_description
-from splitbrain.experiments.store.errors import StoreError
-from splitbrain.experiments.store.index import Entry, NoAnswers, remember
-from splitbrain.experiments.store.listed_plans import ListedPlans, no_such_name
-from splitbrain.experiments.store.summary import Summary
+from splitbrain.experiments.define.plan.plan import last_word, plain_text
+from splitbrain.experiments.measure.metric_titles import short_value, title_of
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound
+from splitbrain.experiments.measure.over_seeds import bounded
+from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
+from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.index import Entry, NoAnswers, remember
+from splitbrain.experiments.results.store.listed_plans import ListedPlans, no_such_name
+from splitbrain.experiments.results.store.summary import Summary
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.terminal.output import run_label
 
 NO_ANSWERS = "no_answers_ms"
 ALIASES = {
@@ -52,7 +52,7 @@ def _no_answers_text(entry: Entry) -> str:
     length_ms, is_bound = entry.no_answers or NoAnswers()
     if not length_ms:
         return "" if length_ms is None else "0 s"
-    from splitbrain.experiments.harms.words import length_text  # lazy: only an outage needs it
+    from splitbrain.experiments.results.harms.words import length_text  # lazy: only an outage needs it
 
     return bounded(length_text(length_ms), is_bound=is_bound)
 
@@ -85,7 +85,7 @@ def columns_of(runs: Sequence[Entry], plans: ListedPlans, name: str) -> list[Col
     elif any(name in plans.settings(entry) for entry in runs if name not in entry.metrics):
         column = Column(name, last_word(name), lambda entry: plans.settings(entry).get(name, ""), is_number=True)
     else:
-        from splitbrain.experiments.overview.margins import with_margin  # lazy: only a sorted list needs it
+        from splitbrain.experiments.results.overview.margins import with_margin  # lazy: only a sorted list needs it
 
         title = with_margin(title_of(name), name, (run.plan for run in map(plans.run_like, runs) if run))
         column = Column(name, title, partial(_metric_text, name), is_number=True)
@@ -117,7 +117,7 @@ def _sort_keys(runs: Sequence[Entry], plans: ListedPlans, option: str) -> list[A
     if name == NO_ANSWERS:
         measure_no_answers(runs, plans)
         return [entry.no_answers.length_ms if entry.no_answers else None for entry in runs]
-    from splitbrain.experiments.spec.amounts import size_order  # lazy: only settings need units
+    from splitbrain.experiments.define.spec.amounts import size_order  # lazy: only settings need units
 
     texts = [plans.settings(entry).get(name) for entry in runs]
     if not any(texts):
@@ -139,7 +139,7 @@ def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
 
 def _no_answers(entry: Entry, plans: ListedPlans) -> NoAnswers | None:
     """None if the run was removed or damaged since it was listed."""
-    from splitbrain.experiments.harms.unanswered import longest_outage_of_run  # lazy: the index has most
+    from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run  # lazy: the index has most
 
     folder = plans.store / entry.folder
     with suppress(StoreError):

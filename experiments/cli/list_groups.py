@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import Console
 
-from splitbrain.experiments.cli.output import Answer, plain_table
-from splitbrain.experiments.store.index import Entry
-from splitbrain.experiments.store.lost import count_lacking
-from splitbrain.experiments.store.naming import all_groups, groups_by_experiment, some
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.lost import count_lacking
+from splitbrain.experiments.results.store.naming import all_groups, groups_by_experiment, some
+from splitbrain.experiments.views.terminal.output import Answer, plain_table
 
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.history import GroupChange

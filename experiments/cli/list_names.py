@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from splitbrain.experiments.plan.scenarios import design_of, scenario_of
-from splitbrain.experiments.plan.short_title import short_title
-from splitbrain.experiments.store.folder import StoredRun
-from splitbrain.experiments.store.index import Entry
-from splitbrain.experiments.store.listed_plans import ListedPlans
+from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
+from splitbrain.experiments.define.plan.short_title import short_title
+from splitbrain.experiments.results.store.folder import StoredRun
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.listed_plans import ListedPlans
 
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.setups import Setup

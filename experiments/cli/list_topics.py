@@ -4,10 +4,10 @@ from collections.abc import Mapping, Sequence
 
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, plain_table
-from splitbrain.experiments.folding import screen_width
-from splitbrain.experiments.reference.topics import topics_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import screen_width
+from splitbrain.experiments.views.reference.topics import topics_of
+from splitbrain.experiments.views.terminal.output import Answer, plain_table
 
 BY_TOPIC = {"experiments": "quorums", "systems": "databases"}  # each with the topic that its last line suggests
 WIDTH = 80  # if the output is not a terminal
@@ -17,7 +17,7 @@ MORE = "..."
 
 def by_topic(what: str, wanted: str | None) -> Answer:
     """All topics with their names, or the described names of one. Raises BadRequest if there is no such topic."""
-    from splitbrain.experiments.reference import glossary  # lazy: listing runs needs none of it
+    from splitbrain.experiments.views.reference import glossary  # lazy: listing runs needs none of it
 
     topics = topics_of(what)
     topic = None if wanted is None else _topic_named(wanted, topics, what)

@@ -8,10 +8,10 @@ from rich.console import Console
 
 from splitbrain.experiments.cli.list_columns import NO_ANSWERS, columns_of, measure_no_answers, sort_name
 from splitbrain.experiments.cli.list_names import name_runs
-from splitbrain.experiments.folding import screen_width
-from splitbrain.experiments.printable import one_line
-from splitbrain.experiments.store.index import Entry
-from splitbrain.experiments.store.listed_plans import ListedPlans
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.listed_plans import ListedPlans
+from splitbrain.experiments.text.folding import screen_width
+from splitbrain.experiments.text.printable import one_line
 
 STYLES = {
     "ok": "green",

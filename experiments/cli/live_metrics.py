@@ -7,16 +7,16 @@ from itertools import count
 from typing import Protocol
 
 from splitbrain.cluster.fabric import Progress
-from splitbrain.experiments.cli.output import warn
-from splitbrain.experiments.exporters.meters import Metric
-from splitbrain.experiments.exporters.openmetrics import SECOND, Series, sample_times_ns
-from splitbrain.experiments.exporters.request_classes import with_classes
-from splitbrain.experiments.exporters.result_metrics import result_metrics
-from splitbrain.experiments.exporters.scrape import Endpoint
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.meters.meters import Metric
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.watched_director import ClusterSnapshot
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series, sample_times_ns
+from splitbrain.experiments.views.exporters.request_classes import with_classes
+from splitbrain.experiments.views.exporters.result_metrics import result_metrics
+from splitbrain.experiments.views.exporters.scrape import Endpoint
+from splitbrain.experiments.views.terminal.output import warn
 
 NOT_STARTED = 2**63  # later than any time in ns
 
@@ -76,8 +76,8 @@ def live_metrics(port: int | None, url: str | None, plans: Sequence[Plan]) -> It
         sinks: list[Sink] = []
         send_past = None
         if url is not None:
-            from splitbrain.experiments.exporters.live_write import LiveWriter  # lazy: scraping needs no protobuf
-            from splitbrain.experiments.exporters.receiver import Receiver  # lazy: likewise
+            from splitbrain.experiments.views.exporters.live_write import LiveWriter  # lazy: scraping needs no protobuf
+            from splitbrain.experiments.views.exporters.receiver import Receiver  # lazy: likewise
 
             writer = stack.enter_context(LiveWriter(Receiver(url), warn))
             sinks.append(writer)

@@ -13,7 +13,7 @@ from rich.table import Table
 from rich.text import Text
 
 from splitbrain.cluster.fabric import Progress
-from splitbrain.experiments.plan import Plan, timeline
+from splitbrain.experiments.define.plan import Plan, timeline
 from splitbrain.experiments.run.watched_director import ClusterSnapshot, NodeView
 
 SECOND = 1_000_000_000

@@ -7,9 +7,9 @@ from inspect import cleandoc
 import click
 
 from splitbrain.experiments.cli import COMMANDS, HELP, SECTIONS, cli
-from splitbrain.experiments.hunt.adversaries.table import ADVERSARIES, THEMES
-from splitbrain.experiments.hunt.themes import OF_ONE_SYSTEM
-from splitbrain.experiments.reference.markup import code_list, fill_page, link, prose, table
+from splitbrain.experiments.tools.search.hunt.adversaries.table import ADVERSARIES, THEMES
+from splitbrain.experiments.tools.search.hunt.themes import OF_ONE_SYSTEM
+from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, table
 
 _Option = tuple[str, str]
 """The flags of an option, and its help."""

@@ -10,15 +10,15 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import draft_of_output
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli import new_actor, new_program, new_server, new_tests
-from splitbrain.experiments.cli.output import Answer, answering
-from splitbrain.experiments.defaults import CURRENT
-from splitbrain.experiments.examples import SUFFIXES
-from splitbrain.experiments.exporters.files import writing
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments
-from splitbrain.experiments.spec.document import scalar
+from splitbrain.experiments.define.defaults import CURRENT
+from splitbrain.experiments.define.examples import SUFFIXES
+from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
+from splitbrain.experiments.define.spec.document import scalar
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
+from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.terminal.output import Answer, answering
 
 TEMPLATE = """\
 # Run it:      splitbrain run {file}

@@ -3,7 +3,7 @@
 import shlex
 from pathlib import Path
 
-from splitbrain.experiments.examples import SUFFIXES, source_of
+from splitbrain.experiments.define.examples import SUFFIXES, source_of
 
 EXPERIMENT = """\
 {build}# Run it:      splitbrain run {file}

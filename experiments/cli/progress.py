@@ -17,14 +17,14 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY
 from splitbrain.cluster.ray_job import cluster_address
 from splitbrain.experiments.cli.live_view import LiveView, format_number, leader_words
-from splitbrain.experiments.node_ranges import short_lists
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import has_fault_variants, scenario_of
-from splitbrain.experiments.plurals import rough_time
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.scenarios import has_fault_variants, scenario_of
 from splitbrain.experiments.run.watched_director import ClusterSnapshot
+from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.text.plurals import rough_time
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.exporters.scrape import Endpoint
+    from splitbrain.experiments.views.exporters.scrape import Endpoint
 
 SECOND = 1_000_000_000
 MOST_FAULTS = 3  # in a line; more are counted

@@ -11,23 +11,23 @@ from typing import Any
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.durations import option_ns
-from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.output import Answer, answering, file_or_terminal, store_option
-from splitbrain.experiments.exporters import openmetrics
-from splitbrain.experiments.exporters.about import about
-from splitbrain.experiments.exporters.entries import recorded
-from splitbrain.experiments.exporters.files import write_lines
-from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
-from splitbrain.experiments.exporters.request_classes import with_classes
-from splitbrain.experiments.exporters.result_metrics import result_metrics
-from splitbrain.experiments.harms.runs import with_harms
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.store import StoredRun, find_runs
-from splitbrain.experiments.store.lost import lost_runs
-from splitbrain.experiments.survival.calm_runs import measured_in_group, measured_together
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.harms.runs import with_harms
+from splitbrain.experiments.results.meters.about import about
+from splitbrain.experiments.results.meters.group_meters import MAX_GROUPS
+from splitbrain.experiments.results.store import StoredRun, find_runs
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.results.survival.calm_runs import measured_in_group, measured_together
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.exporters import openmetrics
+from splitbrain.experiments.views.exporters.entries import recorded
+from splitbrain.experiments.views.exporters.files import write_lines
+from splitbrain.experiments.views.exporters.request_classes import with_classes
+from splitbrain.experiments.views.exporters.result_metrics import result_metrics
+from splitbrain.experiments.views.terminal.durations import option_ns
+from splitbrain.experiments.views.terminal.omissions import Omissions
+from splitbrain.experiments.views.terminal.output import Answer, answering, file_or_terminal, store_option
 
 
 @click.command

@@ -10,24 +10,24 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically, write_output
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
 from splitbrain.experiments.cli.last_group import last_group
-from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.named import select_sides
-from splitbrain.experiments.exporters.files import writing
-from splitbrain.experiments.report import bundle
-from splitbrain.experiments.report.commands import run_commands
-from splitbrain.experiments.report.comparison_page import sides_of_group
-from splitbrain.experiments.report.page import Page
-from splitbrain.experiments.report.run_page import run_page
-from splitbrain.experiments.short_path import near
-from splitbrain.experiments.store import StoredRun, find_runs
-from splitbrain.experiments.store.filters import NO_FILTER, RunFilter
-from splitbrain.experiments.store.lost import lacks_others, lost_runs
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.results.store import StoredRun, find_runs
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
+from splitbrain.experiments.results.store.lost import lacks_others, lost_runs
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.short_path import near
+from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.report import bundle
+from splitbrain.experiments.views.report.commands import run_commands
+from splitbrain.experiments.views.report.comparison_page import sides_of_group
+from splitbrain.experiments.views.report.page import Page
+from splitbrain.experiments.views.report.run_page import run_page
+from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
 
 REPORT = "report.html"
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
@@ -148,7 +148,9 @@ def _run_page(stored: StoredRun, *, steps: bool) -> Page:
         page = run_page(source, run_commands(source))
     if not steps and not _is_short_failure(stored):
         return page
-    from splitbrain.experiments.debugger.page import with_steps_of_run  # imported late: it loads the simulator
+    from splitbrain.experiments.tools.debug.debugger.page import (
+        with_steps_of_run,  # imported late: it loads the simulator
+    )
 
     return with_steps_of_run(page, stored, is_requested=steps)
 
@@ -161,7 +163,7 @@ def _is_short_failure(stored: StoredRun) -> bool:
 
 
 def _file_page(name: str, store: Path) -> Page:
-    from splitbrain.experiments.debugger.page import file_page  # imported late, as above
-    from splitbrain.experiments.debugger.target import path_of
+    from splitbrain.experiments.tools.debug.debugger.page import file_page  # imported late, as above
+    from splitbrain.experiments.tools.debug.debugger.target import path_of
 
     return file_page(path_of(name, store))

@@ -4,12 +4,12 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
-from splitbrain.experiments.cli.group_view import store_option_of
 from splitbrain.experiments.compare.tagged import has_tag
-from splitbrain.experiments.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
-from splitbrain.experiments.store.lost import lacks_others
-from splitbrain.experiments.store.naming import steps_back
+from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
+from splitbrain.experiments.results.store.lost import lacks_others
+from splitbrain.experiments.results.store.naming import steps_back
+from splitbrain.experiments.views.terminal.group_view import store_option_of
 
 TITLE = "The same in a terminal"
 

@@ -8,15 +8,21 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import Answer, answering, store_option
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun, StoreError
-from splitbrain.experiments.store.cache_files import remove_files
-from splitbrain.experiments.store.index import Entry, entry_of
-from splitbrain.experiments.store.naming import find_entries
-from splitbrain.experiments.store.removal import prepare_removal, remove, results_lost_with, size_bytes, size_text
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.cache_files import remove_files
+from splitbrain.experiments.results.store.index import Entry, entry_of
+from splitbrain.experiments.results.store.naming import find_entries
+from splitbrain.experiments.results.store.removal import (
+    prepare_removal,
+    remove,
+    results_lost_with,
+    size_bytes,
+    size_text,
+)
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
 
 SHOWN = 10
 

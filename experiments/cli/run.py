@@ -16,11 +16,24 @@ import msgspec
 from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.ray_job import joins_cluster
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.group_answer import group_cases, group_document, judged_together, table_cases
-from splitbrain.experiments.cli.junit import junit_option
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
-from splitbrain.experiments.cli.output import (
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import require
+from splitbrain.experiments.define.plan.real_servers import check_machine
+from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_not_repeatable
+from splitbrain.experiments.define.plan.scenarios import table_estimate
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.results.store.summary import untested_line
+from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
+from splitbrain.experiments.run.beginning import begin_group, is_table
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.terminal.group_answer import group_cases, group_document, judged_together, table_cases
+from splitbrain.experiments.views.terminal.junit import junit_option
+from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
     INTERRUPTED,
     NOT_OK,
@@ -38,20 +51,7 @@ from splitbrain.experiments.cli.output import (
     text,
     warn,
 )
-from splitbrain.experiments.cli.whole_number import WholeNumber
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.abilities import require
-from splitbrain.experiments.plan.real_servers import check_machine
-from splitbrain.experiments.plan.repeatable import known_to_repeat, why_not_repeatable
-from splitbrain.experiments.plan.scenarios import table_estimate
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
-from splitbrain.experiments.run.beginning import begin_group, is_table
-from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.store.summary import untested_line
+from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -255,7 +255,7 @@ def _watch(plans: Sequence[Plan], quiet: bool, address: str | None) -> "Progress
     if quiet:
         return _NoWatch()
     from splitbrain.experiments.cli.progress import ProgressDisplay, has_screen  # lazy: a quiet run does not need it
-    from splitbrain.experiments.plan.short_names import short_titles  # lazy: only progress has titles
+    from splitbrain.experiments.define.plan.short_names import short_titles  # lazy: only progress has titles
 
     titles = [_title(plans[index], name, index + 1, len(plans)) for index, name in enumerate(short_titles(plans))]
     errors = console(sys.stderr)
@@ -283,7 +283,7 @@ def _interruptible() -> contextlib.AbstractContextManager[None]:
 def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = False) -> Answer:
     """The answer about the runs of one command."""
     if len(finished) > 1:
-        from splitbrain.experiments.survival.calm_runs import measured_together  # lazy: a single run needs none
+        from splitbrain.experiments.results.survival.calm_runs import measured_together  # lazy: a single run needs none
 
         finished = measured_together(finished)
     is_complete = len(finished) == total and not any(map(ends_batch, finished))
@@ -298,10 +298,10 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         document["error"], code = "interrupted", INTERRUPTED
 
     def view(out: "Console") -> None:
-        from splitbrain.experiments.cli.group_view import print_group
-        from splitbrain.experiments.cli.run_view import print_claims, print_metrics, run_view
-        from splitbrain.experiments.cli.screen import print_screen
-        from splitbrain.experiments.cli.survival_screen import print_survival
+        from splitbrain.experiments.views.terminal.group_view import print_group
+        from splitbrain.experiments.views.terminal.run_view import print_claims, print_metrics, run_view
+        from splitbrain.experiments.views.terminal.screen import print_screen
+        from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
         if failed and not is_full:  # the error has been printed, and tables would read as a verdict on the system
             return
@@ -322,7 +322,7 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
 
 def _where_finished(runs: list[Finished], group: str, total: int) -> str:
     """The end of an error message, with the command that shows the complete runs; "" if there are none."""
-    from splitbrain.experiments.cli.group_view import store_option_of  # lazy: it imports the tables
+    from splitbrain.experiments.views.terminal.group_view import store_option_of  # lazy: it imports the tables
 
     count = sum(done.summary.state == "complete" for done in runs)
     command = f"splitbrain show {shlex.quote(group)}{store_option_of(runs[0].path.parent)}"
@@ -331,8 +331,8 @@ def _where_finished(runs: list[Finished], group: str, total: int) -> str:
 
 def _case(done: Finished) -> Case:
     """A run as a test case."""
-    from splitbrain.experiments.cli.run_view import look_at, replay_of  # lazy: only --junit needs words
-    from splitbrain.experiments.overview.broken import all_broken
+    from splitbrain.experiments.results.overview.broken import all_broken
+    from splitbrain.experiments.views.terminal.run_view import look_at, replay_of  # lazy: only --junit needs words
 
     plan, summary = done.plan, done.summary
     name = f"{plan.title} on {plan.fabric}, seed {plan.seed}"

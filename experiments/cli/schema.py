@@ -3,8 +3,8 @@
 import click
 from rich.console import Console
 
-from splitbrain.experiments.cli.output import Answer, answering, to_text
-from splitbrain.experiments.spec.schema import json_schema
+from splitbrain.experiments.define.spec.schema import json_schema
+from splitbrain.experiments.views.terminal.output import Answer, answering, to_text
 
 
 @click.command

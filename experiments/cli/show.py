@@ -8,20 +8,20 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.actors.service_engine import FlowFailed
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.last_group import last_group
-from splitbrain.experiments.cli.output import Answer, answering, is_json_output, store_option
-from splitbrain.experiments.cli.run_view import print_metrics, run_view
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.plan.actors import event_types
-from splitbrain.experiments.selection import Selection, only_name
-from splitbrain.experiments.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.store.errors import DamagedRun
-from splitbrain.experiments.store.lost import lacks_others
-from splitbrain.experiments.store.marks import read_marks
-from splitbrain.experiments.store.summary import Effects
-from splitbrain.experiments.survival.calm_runs import measured_in_group
+from splitbrain.experiments.define.plan.actors import event_types
+from splitbrain.experiments.define.selection import Selection, only_name
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.store.errors import DamagedRun
+from splitbrain.experiments.results.store.lost import lacks_others
+from splitbrain.experiments.results.store.marks import read_marks
+from splitbrain.experiments.results.store.summary import Effects
+from splitbrain.experiments.results.survival.calm_runs import measured_in_group
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, store_option
+from splitbrain.experiments.views.terminal.run_view import print_metrics, run_view
 
 
 @click.command
@@ -65,7 +65,7 @@ def show(
         show_group,
         show_markdown,
     )
-    from splitbrain.experiments.cli.survival_screen import print_cell
+    from splitbrain.experiments.views.terminal.survival_screen import print_cell
 
     if is_cell and markdown:
         raise BadRequest("--markdown prints the whole table; leave out --variant and --scenario")
@@ -116,8 +116,8 @@ def _effects(stored: StoredRun) -> Effects | None:
     """Compute the effects of a run's faults from its recording; earlier releases did not store them in the summary."""
     if not stored.plan.chaos and FlowFailed not in event_types(stored.plan):
         return None
+    from splitbrain.experiments.results.store import load_recording
     from splitbrain.experiments.run.effects import effects_of  # lazy: only old runs need it
-    from splitbrain.experiments.store import load_recording
 
     try:
         return effects_of(stored.plan, load_recording(stored.path))

@@ -6,27 +6,27 @@ from typing import TypeVar
 from msgspec.structs import replace
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.ending import ending_of
-from splitbrain.experiments.cli.group_answer import group_document, judged_together
-from splitbrain.experiments.cli.group_view import print_all_metrics, print_group
-from splitbrain.experiments.cli.output import Answer
-from splitbrain.experiments.cli.survival_screen import print_survival
-from splitbrain.experiments.harms.markdown import paragraphs
-from splitbrain.experiments.harms.runs import with_harms
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.plan.scenarios import RETITLED, design_of
+from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
+from splitbrain.experiments.define.scenario import OWN, UNTITLED
+from splitbrain.experiments.results.harms.markdown import paragraphs
+from splitbrain.experiments.results.harms.runs import with_harms
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.results.survival.calm_runs import measured_together
+from splitbrain.experiments.results.survival.fault_variants import shown_survival
+from splitbrain.experiments.results.survival.markdown import group_lines
+from splitbrain.experiments.results.survival.names import design_names
+from splitbrain.experiments.results.survival.table import Place, Survival
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.scenario import OWN, UNTITLED
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.lost import lost_runs
-from splitbrain.experiments.store.naming import some
-from splitbrain.experiments.survival.calm_runs import measured_together
-from splitbrain.experiments.survival.fault_variants import shown_survival
-from splitbrain.experiments.survival.markdown import group_lines
-from splitbrain.experiments.survival.names import design_names
-from splitbrain.experiments.survival.table import Place, Survival
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
+from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.group_answer import group_document, judged_together
+from splitbrain.experiments.views.terminal.group_view import print_all_metrics, print_group
+from splitbrain.experiments.views.terminal.output import Answer
+from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
 _Choice = TypeVar("_Choice")
 

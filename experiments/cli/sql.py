@@ -9,12 +9,19 @@ from typing import Any
 import click
 from rich.console import Console
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.output import Answer, answering, incomplete, is_json_output, plain_table, store_option
-from splitbrain.experiments.cli.whole_number import WholeNumber
-from splitbrain.experiments.store.query import QueryError, Rows, query
-from splitbrain.experiments.store.views import EXAMPLES, VIEWS
+from splitbrain.experiments.results.store.query import QueryError, Rows, query
+from splitbrain.experiments.results.store.views import EXAMPLES, VIEWS
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.terminal.omissions import Omissions
+from splitbrain.experiments.views.terminal.output import (
+    Answer,
+    answering,
+    incomplete,
+    is_json_output,
+    plain_table,
+    store_option,
+)
+from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 SHOWN = 100  # rows
 NUMERIC_TYPES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")

@@ -11,13 +11,42 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
-from splitbrain.experiments import expect
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.ending import ending_of
-from splitbrain.experiments.cli.group_view import print_group
-from splitbrain.experiments.cli.harms_view import width_of
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
-from splitbrain.experiments.cli.output import (
+from splitbrain.experiments.define.plan.plan import point_name
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import KEY_METRICS, METRICS, own_among
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in, shortage_metrics
+from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
+from splitbrain.experiments.results.overview.broken import untested_in
+from splitbrain.experiments.results.overview.fitting import print_lines
+from splitbrain.experiments.results.overview.readings import DOWNTIME
+from splitbrain.experiments.results.overview.tradeoff import LATENCY, points_of, tradeoff_lines
+from splitbrain.experiments.results.survival.builder import survival_of
+from splitbrain.experiments.results.survival.calm_runs import measured_together
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.run.request import Changes, overrides
+from splitbrain.experiments.run.sweep import (
+    Row,
+    Sweep,
+    axis_of,
+    begin_sweep,
+    finish_sweep,
+    plan_sweep,
+    summarised,
+    write_parquet,
+    write_plan,
+)
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.near_words import did_you_mean
+from splitbrain.experiments.text.short_path import near
+from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.group_view import print_group
+from splitbrain.experiments.views.terminal.harms_view import width_of
+from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
     NOT_OK,
     OK,
@@ -32,39 +61,10 @@ from splitbrain.experiments.cli.output import (
     text,
     warn,
 )
-from splitbrain.experiments.cli.run_view import ended
-from splitbrain.experiments.cli.screen import print_screen
-from splitbrain.experiments.cli.survival_screen import print_survival
-from splitbrain.experiments.cli.whole_number import WholeNumber
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.judge.group import GroupJudgement, judgement_of
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metrics import KEY_METRICS, METRICS, own_among
-from splitbrain.experiments.metrics.client_waits import clients_ran_out_in, shortage_metrics
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.overview.broken import untested_in
-from splitbrain.experiments.overview.fitting import print_lines
-from splitbrain.experiments.overview.readings import DOWNTIME
-from splitbrain.experiments.overview.tradeoff import LATENCY, points_of, tradeoff_lines
-from splitbrain.experiments.plan.plan import point_name
-from splitbrain.experiments.plan.scenarios import scenario_of
-from splitbrain.experiments.plan.short_names import short_names
-from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.run.request import Changes, overrides
-from splitbrain.experiments.run.sweep import (
-    Row,
-    Sweep,
-    axis_of,
-    begin_sweep,
-    finish_sweep,
-    plan_sweep,
-    summarised,
-    write_parquet,
-    write_plan,
-)
-from splitbrain.experiments.short_path import near
-from splitbrain.experiments.survival.builder import survival_of
-from splitbrain.experiments.survival.calm_runs import measured_together
+from splitbrain.experiments.views.terminal.run_view import ended
+from splitbrain.experiments.views.terminal.screen import print_screen
+from splitbrain.experiments.views.terminal.survival_screen import print_survival
+from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 LOST_SHOWN = 5
 PROGRESS_LINES = 10  # for scenarios, which are many runs

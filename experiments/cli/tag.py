@@ -7,10 +7,10 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
-from splitbrain.experiments.store import find_group
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.marks import tag as mark
+from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.marks import tag as mark
+from splitbrain.experiments.views.terminal.output import Answer, answering, plain_table, store_option
 
 
 @click.command

@@ -10,18 +10,18 @@ import click
 import msgspec
 from rich.console import Console
 
-from splitbrain.experiments.cli.output import Answer, answering, experiment_argument, text
-from splitbrain.experiments.judge.untested import steps_left_out
-from splitbrain.experiments.plan import Plan, encode, timeline
-from splitbrain.experiments.plan.real_servers import check_images
-from splitbrain.experiments.plan.scenarios import table_estimate
-from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.define.plan import Plan, encode, timeline
+from splitbrain.experiments.define.plan.real_servers import check_images
+from splitbrain.experiments.define.plan.scenarios import table_estimate
+from splitbrain.experiments.define.selection import Selection, as_options
+from splitbrain.experiments.define.spec.load import read_extended, with_overrides
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.systems import short_name
+from splitbrain.experiments.results.judge.untested import steps_left_out
+from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.run.request import Changes, load_changed, overrides
-from splitbrain.experiments.selection import Selection, as_options
-from splitbrain.experiments.spec.load import read_extended, with_overrides
-from splitbrain.experiments.spec.setting_text import duration_text
-from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.store.summary import untested_line
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.terminal.output import Answer, answering, experiment_argument, text
 
 PLANS_SHOWN = 4
 
@@ -55,11 +55,13 @@ def validate(
     spec, plans = load_changed(file, changes)
     check_images(plans)
     if any(point.file.hunt.vary for point in spec.points):
-        from splitbrain.experiments.hunt.swarm import swarm_of  # lazy: few files are for hunts
+        from splitbrain.experiments.tools.search.hunt.swarm import swarm_of  # lazy: few files are for hunts
 
         swarm_of(file, values)  # validates each value that a hunt may draw
     if any(point.file.size for point in spec.points):
-        from splitbrain.experiments.size.section import section_of  # lazy: the units library is slow to import
+        from splitbrain.experiments.tools.capacity.size.section import (
+            section_of,  # lazy: the units library is slow to import
+        )
 
         section_of(with_overrides(read_extended(file), values))
     warnings = list(spec.warnings)

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.metrics.reading import counts_all_losses
-from splitbrain.experiments.store import StoredRun, Summary
-from splitbrain.experiments.store.harms import Harm
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics.reading import counts_all_losses
+from splitbrain.experiments.results.store import StoredRun, Summary
+from splitbrain.experiments.results.store.harms import Harm
 
 _ANOMALY_METRICS = [metric for metric in METRICS.values() if metric.is_anomaly]
 

@@ -19,8 +19,8 @@ from splitbrain.experiments.compare.points import split_by_point
 from splitbrain.experiments.compare.rows import is_identical, measured_values
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.metrics import Metric
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metrics import Metric
+from splitbrain.experiments.results.store import StoredRun
 
 
 def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[AnomalyRow]:

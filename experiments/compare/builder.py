@@ -39,19 +39,19 @@ from splitbrain.experiments.compare.sides import (
 )
 from splitbrain.experiments.compare.stored_tables import classified_table, tables_of
 from splitbrain.experiments.compare.titles import Names, name_sides
-from splitbrain.experiments.harms.runs import against_calm
-from splitbrain.experiments.harms.severity import worst_first
-from splitbrain.experiments.harms.table import untested_count
-from splitbrain.experiments.metrics.phases import faults_among
-from splitbrain.experiments.overview.results import fabrics_text
-from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.plan.scenarios import scenario_of
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.harms import Harm
-from splitbrain.experiments.store.other_releases import measured_anew, release_of, this_release
-from splitbrain.experiments.store.what_ran import what_sides_ran
-from splitbrain.experiments.survival.table import Survival
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.measure.metrics.phases import faults_among
+from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.severity import worst_first
+from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.overview.results import fabrics_text
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.harms import Harm
+from splitbrain.experiments.results.store.other_releases import measured_anew, release_of, this_release
+from splitbrain.experiments.results.store.what_ran import what_sides_ran
+from splitbrain.experiments.results.survival.table import Survival
+from splitbrain.experiments.text.plurals import counted
 
 
 class _Prepared(NamedTuple):

@@ -23,12 +23,12 @@ from splitbrain.experiments.compare.measures import (
     Measure,
 )
 from splitbrain.experiments.compare.periods import Period, periods_of
-from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.harms import DELIVERY
-from splitbrain.experiments.users.requests import Group
-from splitbrain.experiments.users.table import Table, WindowCell
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Group
+from splitbrain.experiments.measure.users.table import Table, WindowCell
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.harms import DELIVERY
 
 TAIL_REQUESTS = 100  # a p99 needs at least this many requests
 

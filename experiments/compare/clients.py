@@ -5,9 +5,9 @@ from collections.abc import Iterator, Sequence
 from splitbrain.experiments.compare.comparison import Difference
 from splitbrain.experiments.compare.sides import ComparableSide, by_point
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
-from splitbrain.experiments.plan.layout import users_by_region
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan.layout import users_by_region
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
+from splitbrain.experiments.results.store import StoredRun
 
 LEAST_SHIFT = 0.02  # of a region's share of the users; less may come from rounding the numbers of clients
 

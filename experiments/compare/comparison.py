@@ -17,12 +17,12 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 import msgspec
 
 from splitbrain.experiments.compare.user_changes import Certainty, Section, Undecided
-from splitbrain.experiments.harms.table import HarmTable
-from splitbrain.experiments.over_seeds import OverSeeds
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.harms import Harm
-from splitbrain.experiments.store.summary import StepRecord
-from splitbrain.experiments.survival.table import Survival
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.harms.table import HarmTable
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.harms import Harm
+from splitbrain.experiments.results.store.summary import StepRecord
+from splitbrain.experiments.results.survival.table import Survival
 
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.anomalies import AnomalyKind

@@ -12,17 +12,17 @@ from typing import NamedTuple, TypeAlias
 from splitbrain.experiments.compare import measures
 from splitbrain.experiments.compare.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.finding import Finding
-from splitbrain.experiments.harms import cause_words, words
-from splitbrain.experiments.harms.phrases import failed_deliveries, has_less_throughput
-from splitbrain.experiments.harms.result import Result
-from splitbrain.experiments.harms.seed import Shown
-from splitbrain.experiments.harms.severity import severity
-from splitbrain.experiments.harms.statements import topic_text
-from splitbrain.experiments.harms.table import usual_impact
-from splitbrain.experiments.harms.unanswered import Unanswered
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store.harms import Outage, Slot
-from splitbrain.experiments.store.timeline import UserGroup
+from splitbrain.experiments.results.harms import cause_words, words
+from splitbrain.experiments.results.harms.phrases import failed_deliveries, has_less_throughput
+from splitbrain.experiments.results.harms.result import Result
+from splitbrain.experiments.results.harms.seed import Shown
+from splitbrain.experiments.results.harms.severity import severity
+from splitbrain.experiments.results.harms.statements import topic_text
+from splitbrain.experiments.results.harms.table import usual_impact
+from splitbrain.experiments.results.harms.unanswered import Unanswered
+from splitbrain.experiments.results.store.harms import Outage, Slot
+from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.plurals import counted
 
 NONE = "none"
 VERBS: Mapping[Slot, str] = {"failed": "fails", "refused": "refuses"}

@@ -9,10 +9,10 @@ from statistics import median
 
 from splitbrain.experiments.compare.design_rows import DesignRow
 from splitbrain.experiments.compare.design_values import Value
-from splitbrain.experiments.overview.readings import ANSWERED, THROUGHPUT
-from splitbrain.experiments.overview.user_rows import refused_share
-from splitbrain.experiments.plan.actors import workloads_of
-from splitbrain.experiments.store import Summary
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.results.overview.readings import ANSWERED, THROUGHPUT
+from splitbrain.experiments.results.overview.user_rows import refused_share
+from splitbrain.experiments.results.store import Summary
 
 FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
 CLEAR_FACTOR = 1.1  # two throughputs or latencies clearly differ if one is more than this many times the other

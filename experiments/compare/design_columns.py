@@ -16,14 +16,14 @@ from splitbrain.experiments.compare.design_rows import Case, DesignRow, lacks_ce
 from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides import is_closed_loop
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.overview.check_results import other_expectations
-from splitbrain.experiments.overview.expectations import expectation_words
-from splitbrain.experiments.overview.margins import with_margin
-from splitbrain.experiments.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
-from splitbrain.experiments.store import StoredRun, Summary
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.results.overview.check_results import other_expectations
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
+from splitbrain.experiments.results.store import StoredRun, Summary
 
 NO_ANSWERS = "no_answers_ms"
 SLOW = "slow_share"

@@ -8,11 +8,11 @@ from rich.text import Text
 from splitbrain.experiments.compare.design_table import BEST, DesignTable
 from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.sentences import NO_VALUE
-from splitbrain.experiments.harms.layout import wrapped
-from splitbrain.experiments.harms.markdown import escaped, paragraphs
-from splitbrain.experiments.overview.cell import Mark, Row, VariantCell
-from splitbrain.experiments.overview.grid import by_row
-from splitbrain.experiments.text_table import GAP
+from splitbrain.experiments.results.harms.layout import wrapped
+from splitbrain.experiments.results.harms.markdown import escaped, paragraphs
+from splitbrain.experiments.results.overview.cell import Mark, Row, VariantCell
+from splitbrain.experiments.results.overview.grid import by_row
+from splitbrain.experiments.text.text_table import GAP
 
 OUTCOME = "outcome"
 NARROWEST_NAME = 14  # characters, to which the name of a row is wrapped

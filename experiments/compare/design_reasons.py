@@ -8,7 +8,7 @@ from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.sentences import NO_VALUE, quoted
 from splitbrain.experiments.compare.words import has_numbers_of
-from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.measure.metrics import metric_definition
 
 MOST_REASONS = 3
 VISIBLE = 0.02  # a reader overlooks a smaller relative difference between two values

@@ -10,13 +10,19 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.outcome import SideVerdict, verdict_in, verdicts_of
-from splitbrain.experiments.harms.result import Result, at_the_end, before_faults, periods_of, whole
-from splitbrain.experiments.harms.runs import Run
-from splitbrain.experiments.harms.table import BEYOND_CALM, FAULTS, table_by_fault
-from splitbrain.experiments.plan import Plan, plain_text
-from splitbrain.experiments.plan.scenarios import design_of, design_point, has_fault_variants, row_title, scenario_of
-from splitbrain.experiments.spec.amounts import size_order
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import Plan, plain_text
+from splitbrain.experiments.define.plan.scenarios import (
+    design_of,
+    design_point,
+    has_fault_variants,
+    row_title,
+    scenario_of,
+)
+from splitbrain.experiments.define.spec.amounts import size_order
+from splitbrain.experiments.results.harms.result import Result, at_the_end, before_faults, periods_of, whole
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table import BEYOND_CALM, FAULTS, table_by_fault
+from splitbrain.experiments.results.store import StoredRun
 
 BASELINE = "baseline"
 MOST_WITH_CELLS = 4  # with more sides, only `show` and `--full` print the table of harms too

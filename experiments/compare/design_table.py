@@ -14,9 +14,9 @@ from splitbrain.experiments.compare.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.settings import Setting
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.harms.runs import Run
-from splitbrain.experiments.harms.table import checks_losses, has_all_writes, hides_losses
-from splitbrain.experiments.overview.readings import LOST
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table import checks_losses, has_all_writes, hides_losses
+from splitbrain.experiments.results.overview.readings import LOST
 
 LEAST_SIDES = 3  # a comparison of fewer sides ends in a sentence, and not in this table
 BEST = "*"  # marks the best value of a column

@@ -10,26 +10,26 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.design_rows import Case
-from splitbrain.experiments.harms import words
-from splitbrain.experiments.harms.result import Result
-from splitbrain.experiments.harms.seed import Seed, Shown, topics_of
-from splitbrain.experiments.harms.table import checks_losses
-from splitbrain.experiments.harms.unanswered import Unanswered, longest_outage
-from splitbrain.experiments.metric_titles import short_value
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.metrics.reading import counts_all_losses, is_lower_bound
-from splitbrain.experiments.over_seeds import bounded, over_seeds
-from splitbrain.experiments.overview.check_results import (
+from splitbrain.experiments.measure.metric_titles import short_value
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
+from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
+from splitbrain.experiments.results.harms import words
+from splitbrain.experiments.results.harms.result import Result
+from splitbrain.experiments.results.harms.seed import Seed, Shown, topics_of
+from splitbrain.experiments.results.harms.table import checks_losses
+from splitbrain.experiments.results.harms.unanswered import Unanswered, longest_outage
+from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
     UNEXPECTED_PASS,
     UNKNOWN,
     result_word,
 )
-from splitbrain.experiments.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
-from splitbrain.experiments.overview.results import results_by_check
-from splitbrain.experiments.overview.user_rows import refused_share
-from splitbrain.experiments.store import Summary
+from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
+from splitbrain.experiments.results.overview.results import results_by_check
+from splitbrain.experiments.results.overview.user_rows import refused_share
+from splitbrain.experiments.results.store import Summary
 
 NONE_FOUND = "none found"  # the text of a count of 0 that is only a lower bound
 RESULT_TEXTS = {

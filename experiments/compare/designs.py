@@ -8,10 +8,10 @@ from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import Runs, as_in_file, by_design
-from splitbrain.experiments.plan.plan import matrix_label
-from splitbrain.experiments.plan.scenarios import has_fault_variants
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.lost import lost_runs
+from splitbrain.experiments.define.plan.plan import matrix_label
+from splitbrain.experiments.define.plan.scenarios import has_fault_variants
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.lost import lost_runs
 
 
 def compare_designs(runs: Sequence[StoredRun], metrics: Sequence[str] = ()) -> Comparison:

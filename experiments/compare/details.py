@@ -10,9 +10,9 @@ from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Valid
 from splitbrain.experiments.compare.picture import LEAST_WIDTH, LEGEND, picture
 from splitbrain.experiments.compare.screen import lines_of
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.overview.cell import VariantCell
-from splitbrain.experiments.text_table import GAP, SMALL_GAP, TextTable, natural_width
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.text.text_table import GAP, SMALL_GAP, TextTable, natural_width
 
 STYLES = {"worse": "red", "better": "green", "changed": "cyan", "too few runs to say": "yellow", "unknown": "yellow"}
 DIFFERENCES_SHOWN = 20

@@ -8,8 +8,8 @@ from splitbrain.experiments.compare.findings import findings_of, judged_title
 from splitbrain.experiments.compare.measures import MEDIAN, TAIL, THROUGHPUT
 from splitbrain.experiments.compare.user_changes import Undecided
 from splitbrain.experiments.compare.words import MOST_SEEDS, judgement, listed
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.text.plurals import counted
 
 TOO_SMALL = "the machine was too small to measure performance"
 DUE_TO_LAG = "the machine's lag can explain a change; repeat the runs on an idle machine"

@@ -19,12 +19,12 @@ from splitbrain.chaos.schedule import Step, every_step
 from splitbrain.experiments.compare.comparison import CHANGES, AnomalyRow, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.sides import Matched, matrix_point_of
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.summary import StepRecord
-from splitbrain.experiments.users.table import Table
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.summary import StepRecord
 
 TARGETS = ("nodes", "region", "isolate", "between")  # the settings of faults that a scenario's place fills in
 _TIMES = tuple(name for name in Step.__struct_fields__ if name.endswith("_ns"))

@@ -15,9 +15,9 @@ from splitbrain.experiments.compare.new_harms import with_new_harms
 from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.user_findings import findings_on_users
 from splitbrain.experiments.compare.words import format_value, judgement, side_texts
-from splitbrain.experiments.metric_titles import short_value, title_of
-from splitbrain.experiments.overview.expectations import expectation_words
-from splitbrain.experiments.overview.readings import LOST
+from splitbrain.experiments.measure.metric_titles import short_value, title_of
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.readings import LOST
 
 
 def findings_of(part: Comparison, letter: str) -> tuple[Finding, ...]:

@@ -9,9 +9,9 @@ from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, unmatched
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.judge.judge import CLIENTS, PRIVATE_STATE, SCHEDULE
-from splitbrain.experiments.store.harms import DELIVERY
-from splitbrain.experiments.users.table import Table
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE, SCHEDULE
+from splitbrain.experiments.results.store.harms import DELIVERY
 
 ONLY_ON_TROUBLE = frozenset((CLIENTS, PRIVATE_STATE, SCHEDULE))  # verdicts that no `check` asks for
 

@@ -7,11 +7,11 @@ from msgspec.structs import replace
 from splitbrain.experiments.compare.comparison import Comparison, Side, SidesTable
 from splitbrain.experiments.compare.scenarios import tables_by_design
 from splitbrain.experiments.compare.sides import ComparableSide
-from splitbrain.experiments.harms.runs import Run
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.survival.harm_table import harm_table
-from splitbrain.experiments.survival.table import Survival
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.survival.harm_table import harm_table
+from splitbrain.experiments.results.survival.table import Survival
 
 
 def harm_tables(

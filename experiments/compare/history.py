@@ -8,12 +8,12 @@ from typing import Any, Literal, NamedTuple
 from splitbrain.experiments.compare.comparison import Difference
 from splitbrain.experiments.compare.parameters import NO_SETTINGS, differences
 from splitbrain.experiments.compare.words import seeds_text, value_text
-from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.printable import printable
-from splitbrain.experiments.store import StoreError, open_run
-from splitbrain.experiments.store.index import Entry
-from splitbrain.experiments.store.input_files import differing
-from splitbrain.experiments.store.inputs import kept_inputs
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.results.store import StoreError, open_run
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.input_files import differing
+from splitbrain.experiments.results.store.inputs import kept_inputs
+from splitbrain.experiments.text.printable import printable
 
 LONGEST_VALUE = 24  # characters; of a longer one, a text only says that it changed
 

@@ -9,10 +9,10 @@ from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.sides import ComparableSide
 from splitbrain.experiments.compare.titles import is_id
 from splitbrain.experiments.compare.words import seeds_text, value_text
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.plan.short_names import short_names
-from splitbrain.experiments.survival.names import design_names
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.results.survival.names import design_names
 
 LONGEST = 32  # the most characters of a generated title, which heads a column
 

@@ -18,8 +18,8 @@ from splitbrain.experiments.compare.comparison import (
 from splitbrain.experiments.compare.measures import MEASURES
 from splitbrain.experiments.compare.sides import ComparableSide, Matched
 from splitbrain.experiments.compare.user_changes import Section, Undecided, UserRow
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.derived import remembered_of_runs
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.derived import remembered_of_runs
 
 _Section: TypeAlias = tuple[str, str, str, float, bool, bool, tuple[UserRow, ...], str]  # with the name of its measure
 _MEASURES = {measure.name: measure for measure in MEASURES}

@@ -6,10 +6,10 @@ from math import inf
 from statistics import median
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.users.requests import Group, percentiles
-from splitbrain.experiments.users.table import Table
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.users.requests import Group, percentiles
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.store import StoredRun
 
 
 def with_shared_limits(sides: Collection[Sequence[StoredRun]], tables: Mapping[str, Table]) -> dict[str, Table]:

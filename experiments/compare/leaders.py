@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.store import StoredRun
 
 LASTING_CHOICES = ("preferred", "leader_priority")  # the settings that decide later elections too
 LEADER_SETTINGS = ("first_leader", *LASTING_CHOICES)

@@ -18,9 +18,9 @@ from splitbrain.experiments.compare.rows import is_about_staleness
 from splitbrain.experiments.compare.seeds import values_of
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.user_changes import CellChange
-from splitbrain.experiments.harms.late_runs import EXPLAINS, has_lag, is_unmet_by_lag, metrics_without_lag
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.results.harms.late_runs import EXPLAINS, has_lag, is_unmet_by_lag, metrics_without_lag
+from splitbrain.experiments.results.store import StoredRun
 
 MAY_BE_LAG = "may be due to the machine's lag"
 

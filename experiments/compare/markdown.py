@@ -9,10 +9,10 @@ from splitbrain.experiments.compare.design_lines import markdown_table
 from splitbrain.experiments.compare.design_table import design_table, has_design_table
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.tables import shown_tables
-from splitbrain.experiments.harms.markdown import MEANING as MEANING
-from splitbrain.experiments.harms.markdown import escaped, markdown_lines
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.overview.cell import VariantCell
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.results.harms.markdown import MEANING as MEANING
+from splitbrain.experiments.results.harms.markdown import escaped, markdown_lines
+from splitbrain.experiments.results.overview.cell import VariantCell
 
 DIFFERENCES_SHOWN = 10
 BOLD = ("worse", "better", "changed")

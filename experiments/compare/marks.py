@@ -51,8 +51,8 @@ from splitbrain.experiments.compare.one_sided import is_new_staleness
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.user_changes import CellChange, Certainty, Undecided
-from splitbrain.experiments.plan.programs import is_real_time
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan.programs import is_real_time
+from splitbrain.experiments.results.store import StoredRun
 
 ALPHA = 0.003  # of each of the families: a measure, in single or in joined windows. Five seeds reach 0.002
 PROBABLE_P = 0.01  # of a whole run's value, uncorrected

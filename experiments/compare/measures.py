@@ -8,7 +8,7 @@ from collections.abc import Callable
 from math import inf, log, sqrt
 from typing import NamedTuple
 
-from splitbrain.experiments.metric_titles import short_value
+from splitbrain.experiments.measure.metric_titles import short_value
 
 LARGE, HUGE = 1.0, 5.0  # levels
 

@@ -7,9 +7,9 @@ import msgspec
 
 from splitbrain.experiments.compare.comparison import MetricRow, WorstOutage
 from splitbrain.experiments.compare.words import format_value
-from splitbrain.experiments.metrics.reading import is_lower_bound, may_be_bound, worst_outage
-from splitbrain.experiments.over_seeds import OverSeeds, by_first_leader, leader_groups_text, over_seeds
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound, may_be_bound, worst_outage
+from splitbrain.experiments.measure.over_seeds import OverSeeds, by_first_leader, leader_groups_text, over_seeds
+from splitbrain.experiments.results.store import StoredRun
 
 BY_LEADER = "it depends on the first leader's region"
 

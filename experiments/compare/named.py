@@ -10,23 +10,23 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.parameters import parameters
 from splitbrain.experiments.compare.sides import NewestRuns, Runs, by_design, by_point, grouped
 from splitbrain.experiments.compare.split import split_runs, with_partners, with_settings_as_axes
 from splitbrain.experiments.compare.tagged import has_tag, newest
 from splitbrain.experiments.compare.titles import name_sides
 from splitbrain.experiments.compare.words import seeds_text
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.plan import point_name
-from splitbrain.experiments.plan.scenarios import design_of
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.spec.problem import dotted_path
-from splitbrain.experiments.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.lost import lost_runs
-from splitbrain.experiments.store.naming import name_of_previous
+from splitbrain.experiments.define.plan import point_name
+from splitbrain.experiments.define.plan.scenarios import design_of
+from splitbrain.experiments.define.spec.problem import dotted_path
+from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.results.store.naming import name_of_previous
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
+from splitbrain.experiments.text.plurals import counted
 
 LAST_GROUP = "@last-group"  # what is compared if the user names nothing
 

@@ -16,9 +16,9 @@ from splitbrain.experiments.compare.one_sided import differ_in_design, is_in_mos
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.words import side_texts
-from splitbrain.experiments.over_seeds import over_seeds
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.harms import Slot
+from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.harms import Slot
 
 MEASURES: Mapping[Slot, tuple[Measure, ...]] = {
     "failed": (FAILED, ANSWERED, SERVED, DOWNTIME),

@@ -5,10 +5,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.compare.comparison import Side
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, by_point, unmatched
-from splitbrain.experiments.plan import point_name
-from splitbrain.experiments.plan.programs import is_real_time
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import point_name
+from splitbrain.experiments.define.plan.programs import is_real_time
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.text.plurals import counted
 
 
 def limits_of(

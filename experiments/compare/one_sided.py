@@ -7,7 +7,7 @@ from splitbrain.experiments.compare.estimate import FEWEST
 from splitbrain.experiments.compare.parameters import NO_SETTINGS, differences
 from splitbrain.experiments.compare.setups import code_of
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun
 
 Counts = Sequence[float | None]  # for each run of a side; None if the run has no value
 

@@ -20,8 +20,8 @@ from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.quotes import quoted_findings
 from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metric_titles import title_of
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_titles import title_of
 
 OF_USERS = "what users saw"
 Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]

@@ -10,12 +10,12 @@ from splitbrain.actors.routing import routing_of
 from splitbrain.actors.workload import MAX_CLIENTS, Workload
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.compare.comparison import Difference, Kind
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import workloads_of
-from splitbrain.experiments.plan.enough_clients import enough_clients
-from splitbrain.experiments.plan.parameters import default_parameters_of, parameters_of
-from splitbrain.experiments.spec.client_pools import pool_shares
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.define.plan.enough_clients import enough_clients
+from splitbrain.experiments.define.plan.parameters import default_parameters_of, parameters_of
+from splitbrain.experiments.define.spec.client_pools import pool_shares
+from splitbrain.experiments.results.store import StoredRun
 
 DERIVED = "enough"
 NO_SETTINGS = ("seed", "variant", "experiment")  # paths that identify runs, but don't change the system

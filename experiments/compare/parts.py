@@ -33,15 +33,15 @@ from splitbrain.experiments.compare.sides import Matched, by_letter, label
 from splitbrain.experiments.compare.user_changes import Undecided
 from splitbrain.experiments.compare.user_tests import with_users_tested
 from splitbrain.experiments.compare.verdicts import matched_rows
-from splitbrain.experiments.harms.result import whole
-from splitbrain.experiments.harms.severity import worst_first
-from splitbrain.experiments.metrics.phases import phase_of
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import scenario_of
-from splitbrain.experiments.plan.short_names import short_names
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.harms import Harm
-from splitbrain.experiments.users.table import Table
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.measure.metrics.phases import phase_of
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.harms.result import whole
+from splitbrain.experiments.results.harms.severity import worst_first
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.harms import Harm
 
 _Row = TypeVar("_Row", MetricRow, JudgedRow, ShiftRow)
 

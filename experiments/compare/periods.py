@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from itertools import cycle
 from statistics import median_low
 
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.users.table import Table
-from splitbrain.experiments.users.windows import FaultSpan, Window, windows_of
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.measure.users.windows import FaultSpan, Window, windows_of
 
 SAME_TIME_NS = 250_000_000  # in real time, a step is never quite on time
 SHORTEST_NS = 50_000_000  # two begins or ends of faults that are closer count as one

@@ -6,11 +6,11 @@ from typing import Any
 
 from splitbrain.experiments.compare.parameters import NO_SETTINGS, code, parameters
 from splitbrain.experiments.compare.sides import Matched, as_in_file, coordinates_of, match
-from splitbrain.experiments.plan import plain_text
-from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.plan.scenarios import design_of, row_title, scenario_of
-from splitbrain.experiments.scenario import PLACE, SCENARIO, title_at
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import plain_text
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.scenarios import design_of, row_title, scenario_of
+from splitbrain.experiments.define.scenario import PLACE, SCENARIO, title_at
+from splitbrain.experiments.results.store import StoredRun
 
 SELF_EXPLAINING = ("experiment", "variant", "fabric", SCENARIO, PLACE)  # their value alone names a point
 MIXED = "all runs"  # the point of a side that has none in common with the baseline

@@ -14,9 +14,9 @@ from splitbrain.experiments.compare.contrasts import Contrast, readers_of
 from splitbrain.experiments.compare.finding import Finding, Quote
 from splitbrain.experiments.compare.findings import findings_of
 from splitbrain.experiments.compare.words import has_numbers_of
-from splitbrain.experiments.harms.result import Result, under_all_steps, whole
-from splitbrain.experiments.harms.table import CALM, CHECKS, HarmCell, HarmRow, HarmTable
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.harms.result import Result, under_all_steps, whole
+from splitbrain.experiments.results.harms.table import CALM, CHECKS, HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.store import StoredRun
 
 ALL_STEPS = "all steps"
 APART = 1.2  # two cells show a change only if one's harm is more than this many times the other's

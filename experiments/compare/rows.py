@@ -22,11 +22,11 @@ from splitbrain.experiments.compare.one_sided import Counts, is_new_anomaly, is_
 from splitbrain.experiments.compare.seeds import BySeed, values_of
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.unconfirmed import EACH_SHARE, MEAN_FACTOR, is_large
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metrics import METRICS, Metric, metric_definition
-from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import METRICS, Metric, metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.text.plurals import counted
 
 OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
 OF_GROUPS = ("availability", "uptime", "throughput_ops_s", "longest_outage_ms", "latency_p50_ms", "latency_p99_ms")

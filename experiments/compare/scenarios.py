@@ -11,9 +11,9 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.findings import direction_of_changes, findings_of
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, match
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.survival.builder import survival_of, table_of
-from splitbrain.experiments.survival.table import Outcome, Place, Survival
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.survival.builder import survival_of, table_of
+from splitbrain.experiments.results.survival.table import Outcome, Place, Survival
 
 
 def tables_of_sides(sides: Sequence[ComparableSide]) -> dict[str, Survival]:

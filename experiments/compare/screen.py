@@ -8,7 +8,7 @@ from splitbrain.experiments.compare.comparison import Comparison, Difference, Si
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.setups import CODE
 from splitbrain.experiments.compare.user_changes import Section
-from splitbrain.experiments.overview.cell import VariantCell
+from splitbrain.experiments.results.overview.cell import VariantCell
 
 MOST_SETTINGS = 2  # that differ; of more, only the first word of their paths is named
 LONGEST_VALUES = 40  # of a setting that differs; longer ones are left out

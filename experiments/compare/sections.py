@@ -27,11 +27,11 @@ from splitbrain.experiments.compare.medians import with_medians
 from splitbrain.experiments.compare.periods import Period
 from splitbrain.experiments.compare.user_changes import CellChange, Certainty, Section, UserRow
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.harms.user_names import requests_text
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.overview.margins import with_margin
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.results.harms.user_names import requests_text
+from splitbrain.experiments.results.overview.margins import with_margin
 
 Changes = Mapping[str, Mapping[CellKey, CellChange]]  # by the letter of the side
 

@@ -18,9 +18,9 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.estimate import FEWEST, MOST_LOG, Method, Values
 from splitbrain.experiments.compare.sides import Matched, MatrixPoint, matrix_point_of
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.results.store import StoredRun
 
 TOO_GREAT = 1e100  # larger values are ignored, since products of them overflow; so are infinity and NaN
 

@@ -23,7 +23,7 @@ from splitbrain.experiments.compare.measures import (
 )
 from splitbrain.experiments.compare.outcome import SideVerdict
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.measure.metrics import metric_definition
 
 NO_VALUE = "-"
 MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.setups import CODE, Setup, owner_of
-from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.plan.short_names import short_texts, short_values
-from splitbrain.experiments.spec.amounts import size_order
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.short_names import short_texts, short_values
+from splitbrain.experiments.define.spec.amounts import size_order
 
 Designs: TypeAlias = Mapping[str, Setup]
 """The setups of one side, by the names of their designs. Most sides have one."""

@@ -6,14 +6,14 @@ from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.parameters import derived_clients
 from splitbrain.experiments.compare.sides import OF_SEEDS, as_in_file, without_seed_axis
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.parameters import flat_parameters_of
-from splitbrain.experiments.plan.scenarios import design_of, design_point, scenario_of, setup_of
-from splitbrain.experiments.plan.setting_texts import FAULTS, setting_text, setting_texts
-from splitbrain.experiments.scenario import is_under_chaos
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.program_hashes import kept_hashes
-from splitbrain.experiments.store.user_code import code_hashes
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.parameters import flat_parameters_of
+from splitbrain.experiments.define.plan.scenarios import design_of, design_point, scenario_of, setup_of
+from splitbrain.experiments.define.plan.setting_texts import FAULTS, setting_text, setting_texts
+from splitbrain.experiments.define.scenario import is_under_chaos
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.program_hashes import kept_hashes
+from splitbrain.experiments.results.store.user_code import code_hashes
 
 CODE = "code."  # before the name of one of the user's files
 HASH_DIGITS = 7

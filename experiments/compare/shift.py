@@ -12,18 +12,18 @@ from collections.abc import Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING
 
-from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.estimate import Values, as_ratio, disagree, estimate
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.metrics.percentiles import percentile
-from splitbrain.experiments.over_seeds import OverSeeds
-from splitbrain.experiments.recording import parquet
-from splitbrain.experiments.recording.databases import short_connection
-from splitbrain.experiments.store import StoredRun, StoreError
-from splitbrain.experiments.store.tables import HISTORY
-from splitbrain.experiments.store.verified import table
+from splitbrain.experiments.measure import numpy_later as np
+from splitbrain.experiments.measure.metrics.percentiles import percentile
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.measure.recording import parquet
+from splitbrain.experiments.measure.recording.databases import short_connection
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.tables import HISTORY
+from splitbrain.experiments.results.store.verified import table
 
 if TYPE_CHECKING:
     from numpy.typing import NDArray

@@ -2,16 +2,16 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments import expect
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.rows import OF_STALE_READS, metric_names
 from splitbrain.experiments.compare.sides import is_closed_loop
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metrics import METRICS, own_among
-from splitbrain.experiments.metrics.reading import counts_all_losses, shows_lost_writes
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.overview.results import named_metrics
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import METRICS, own_among
+from splitbrain.experiments.measure.metrics.reading import counts_all_losses, shows_lost_writes
+from splitbrain.experiments.results.overview.results import named_metrics
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
 
 COMPARED = (
     *("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability"),

@@ -7,17 +7,17 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.comparison import Side
 from splitbrain.experiments.compare.parameters import parameters
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.plan import Plan, plain_text, point_name
-from splitbrain.experiments.plan.actors import workloads_of
-from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.plan.repeatable import is_repeatable
-from splitbrain.experiments.plan.scenarios import design_of, design_point, is_baseline, scenario_of
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.lost import lost_runs, names_group
+from splitbrain.experiments.define.plan import Plan, plain_text, point_name
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.repeatable import is_repeatable
+from splitbrain.experiments.define.plan.scenarios import design_of, design_point, is_baseline, scenario_of
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.lost import lost_runs, names_group
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
 
 LETTERS = (*ascii_lowercase, *map("".join, product(ascii_lowercase, repeat=2)))  # a, ..., z, aa, ab, ...
 MOST_SIDES = len(LETTERS)

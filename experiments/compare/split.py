@@ -14,9 +14,9 @@ from splitbrain.experiments.compare.settings import differing_settings
 from splitbrain.experiments.compare.setups import Setup, setup_of_design, setups_of
 from splitbrain.experiments.compare.sides import OF_SEEDS, Runs, as_in_file
 from splitbrain.experiments.compare.titles import name_designs
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import design_of, design_point, scenario_of
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.scenarios import design_of, design_point, scenario_of
+from splitbrain.experiments.results.store import StoredRun
 
 
 class _Side:

@@ -4,19 +4,19 @@ from collections.abc import Callable, Iterable
 
 import numpy as np
 
-from splitbrain.experiments.harms.classes import classify
-from splitbrain.experiments.harms.evidence import Evidence
-from splitbrain.experiments.harms.evidence_file import read_evidence
-from splitbrain.experiments.harms.late_runs import has_lag
-from splitbrain.experiments.harms.machine_lag import without_lag
-from splitbrain.experiments.harms.runs import stored_evidence
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun, StoreError
-from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE
-from splitbrain.experiments.store.other_releases import release_of, this_release
-from splitbrain.experiments.store.users import load_table
-from splitbrain.experiments.users.requests import OK, UNKNOWN, Group, Requests
-from splitbrain.experiments.users.table import Table
+from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.harms.classes import classify
+from splitbrain.experiments.results.harms.evidence import Evidence
+from splitbrain.experiments.results.harms.evidence_file import read_evidence
+from splitbrain.experiments.results.harms.late_runs import has_lag
+from splitbrain.experiments.results.harms.machine_lag import without_lag
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.harms import DELIVERY, LOAD_CHANGE
+from splitbrain.experiments.results.store.other_releases import release_of, this_release
+from splitbrain.experiments.results.store.users import load_table
+from splitbrain.experiments.text.plurals import counted
 
 
 def table_in_evidence(run: StoredRun) -> Table | None:

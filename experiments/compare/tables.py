@@ -17,10 +17,10 @@ from splitbrain.experiments.compare.measures import ANSWERED, LARGE, LATENCIES
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sentences import NO_VALUE, halves
 from splitbrain.experiments.compare.words import change, has_numbers_of
-from splitbrain.experiments.harms.table import HarmRow, HarmTable, plain_row
-from splitbrain.experiments.overview.margins import with_margin
-from splitbrain.experiments.overview.readings import ELECTIONS, STALE, USUAL
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.harms.table import HarmRow, HarmTable, plain_row
+from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL
 
 _Texts: TypeAlias = Mapping[str, str]  # the text of each side, by its letter
 

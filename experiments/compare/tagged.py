@@ -6,12 +6,12 @@ from typing import Any
 
 from splitbrain.experiments.compare.parameters import parameters
 from splitbrain.experiments.compare.sides import NewestRuns, coordinates_of
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.marks import read_marks
-from splitbrain.experiments.store.naming import some
-from splitbrain.experiments.store.other_releases import release_of
-from splitbrain.experiments.store.user_code import kept_code
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.marks import read_marks
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.results.store.other_releases import release_of
+from splitbrain.experiments.results.store.user_code import kept_code
+from splitbrain.experiments.text.plurals import counted
 
 
 def has_tag(run: StoredRun, name: str) -> bool:

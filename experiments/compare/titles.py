@@ -22,11 +22,11 @@ from splitbrain.experiments.compare.settings import (
 from splitbrain.experiments.compare.setups import setups_of
 from splitbrain.experiments.compare.sides import Runs, without_seed_axis
 from splitbrain.experiments.compare.words import seeds_text
-from splitbrain.experiments.plan import point_name
-from splitbrain.experiments.plan.scenarios import design_of
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.marks import read_marks
-from splitbrain.experiments.store.naming import steps_back
+from splitbrain.experiments.define.plan import point_name
+from splitbrain.experiments.define.plan.scenarios import design_of
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.marks import read_marks
+from splitbrain.experiments.results.store.naming import steps_back
 
 MOST_IN_ALL = 2  # if more settings differ, a title has only those in which its side is unusual
 MOST_IN_TITLE = 3  # further settings become `and 2 more`

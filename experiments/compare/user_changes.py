@@ -4,8 +4,8 @@ from enum import IntEnum
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.measures import Measure
-from splitbrain.experiments.over_seeds import OverSeeds
-from splitbrain.experiments.overview.cell import Mark
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.overview.cell import Mark
 
 
 class Certainty(IntEnum):

@@ -26,10 +26,10 @@ from splitbrain.experiments.compare.periods import STEADY
 from splitbrain.experiments.compare.sides import is_closed_loop
 from splitbrain.experiments.compare.user_changes import CellChange, Section, UserRow
 from splitbrain.experiments.compare.words import side_texts
-from splitbrain.experiments.harms.result import whole
-from splitbrain.experiments.harms.unanswered import longest_outage
-from splitbrain.experiments.over_seeds import OverSeeds
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.harms.result import whole
+from splitbrain.experiments.results.harms.unanswered import longest_outage
+from splitbrain.experiments.results.store import StoredRun
 
 ALL_USERS = "all users"
 LONGER = 1.2  # one side's outage counts as longer if it is more than this many times the other's

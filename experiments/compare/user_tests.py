@@ -16,8 +16,8 @@ from splitbrain.experiments.compare.sections import cell_rows, sections_of
 from splitbrain.experiments.compare.sides import Matched, by_letter
 from splitbrain.experiments.compare.stored_tables import tables_without_lag
 from splitbrain.experiments.compare.user_changes import Section, Undecided
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.users.table import Table
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.store import StoredRun
 
 _Value = TypeVar("_Value")
 

@@ -18,7 +18,7 @@ from splitbrain.experiments.compare.comparison import JudgedRow, JudgedWord, Val
 from splitbrain.experiments.compare.estimate import ALPHA
 from splitbrain.experiments.compare.one_sided import differ_in_design
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun
 
 JUDGED_ORDER: tuple[JudgedWord, ...] = ("worse", "better", "unknown", "same", "not comparable")
 _Verdicts = Sequence[tuple[int, Valid]]  # for one side: (seed, verdict) of each run that has the verdict

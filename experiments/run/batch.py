@@ -22,14 +22,14 @@ from splitbrain.cluster.fabric import FabricError, Progress, fabric_session, map
 from splitbrain.cluster.fabric_table import RAY
 from splitbrain.cluster.ray_job import joins_cluster
 from splitbrain.cluster.system_kinds import EMULATED
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.abilities import kind_of
-from splitbrain.experiments.plan.programs import has_programs, is_real_time
-from splitbrain.experiments.plan.real_servers import check_machine
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.programs import has_programs, is_real_time
+from splitbrain.experiments.define.plan.real_servers import check_machine
+from splitbrain.experiments.define.spec.program_command import why_not_executable
+from splitbrain.experiments.results.store.activity import Activity, published
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.run.runner import WhileRunning
-from splitbrain.experiments.spec.program_command import why_not_executable
-from splitbrain.experiments.store.activity import Activity, published
 
 R = TypeVar("R")
 
@@ -274,8 +274,8 @@ class Delivery(NamedTuple):
 
 def _as_tasks(batch: Batch) -> Iterator[Ended]:
     """Run each plan as a Ray task on any machine, and unpack its folder into the local store."""
-    from splitbrain.experiments.plan.user_files import user_files  # lazy: only a cluster is sent files
-    from splitbrain.experiments.store.archive import unpack  # lazy: only runs on a cluster are packed
+    from splitbrain.experiments.define.plan.user_files import user_files  # lazy: only a cluster is sent files
+    from splitbrain.experiments.run.archive import unpack  # lazy: only runs on a cluster are packed
 
     # The runs are dated here, so that their order doesn't depend on which were repeated, or on other machines' clocks.
     tasks = (
@@ -292,7 +292,7 @@ def _as_tasks(batch: Batch) -> Iterator[Ended]:
 
 def run_task(task: RunTask) -> Delivery:
     """Run a plan in a folder of this machine, and pack the run's folder."""
-    from splitbrain.experiments.store.archive import pack  # lazy: only runs on a cluster are packed
+    from splitbrain.experiments.run.archive import pack  # lazy: only runs on a cluster are packed
 
     settings = task.plan.system.settings
     if has_programs(task.plan) and (

@@ -5,14 +5,14 @@ from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import scenario_of
-from splitbrain.experiments.plan.user_classes import has_user_code
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.define.plan.user_classes import has_user_code
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, RunRequest
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.text.bad_request import BadRequest
 
 
 class Begun(NamedTuple):
@@ -36,9 +36,9 @@ def begin_group(request: RunRequest, changes: Changes, store: Path, *, may_conti
     if not (is_table(plans) or any(map(has_user_code, plans))):
         yield new
         return
+    from splitbrain.experiments.results.store.groups import holding_group  # lazy: likewise
+    from splitbrain.experiments.results.store.inputs import inputs_of_plans, keep_inputs  # lazy: likewise
     from splitbrain.experiments.run.resuming import continued  # lazy: a plain run needs none of these
-    from splitbrain.experiments.store.groups import holding_group  # lazy: likewise
-    from splitbrain.experiments.store.inputs import inputs_of_plans, keep_inputs  # lazy: likewise
 
     inputs = inputs_of_plans(plans, request.file.parent if request.file else None, store)
 

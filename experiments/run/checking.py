@@ -9,27 +9,27 @@ from typing import BinaryIO, NamedTuple
 
 import msgspec
 
-from splitbrain.experiments.anomalies.anomaly import anomalies_of
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers import CHECKERS, foreign, foreign_coverage, one_client
-from splitbrain.experiments.checkers.checker import split_check_name
-from splitbrain.experiments.checkers.columns import Columns, Ints, columns_of
-from splitbrain.experiments.checkers.foreign import Options
-from splitbrain.experiments.checkers.linearizable.models import BadOperation
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.formats import FORMATS, HistoryError, read_history
-from splitbrain.experiments.formats.values import align_booleans, thawed
-from splitbrain.experiments.judge.judge import Judged, named_checkers
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.connected import by_connected_services
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.measure.checkers import CHECKERS, foreign, foreign_coverage, one_client
+from splitbrain.experiments.measure.checkers.checker import split_check_name
+from splitbrain.experiments.measure.checkers.columns import Columns, Ints, columns_of
+from splitbrain.experiments.measure.checkers.foreign import Options
+from splitbrain.experiments.measure.checkers.linearizable.models import BadOperation
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.formats import FORMATS, HistoryError, read_history
+from splitbrain.experiments.measure.formats.values import align_booleans, thawed
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.connected import by_connected_services
+from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
+from splitbrain.experiments.results.judge.judge import Judged, named_checkers
+from splitbrain.experiments.results.store import StoredRun, StoreError, find_run
+from splitbrain.experiments.results.store.description import is_run_folder
+from splitbrain.experiments.results.store.recorded import recording_of
+from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.run.recheck import new_violations, recheck
-from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.store import StoredRun, StoreError, find_run
-from splitbrain.experiments.store.description import is_run_folder
-from splitbrain.experiments.store.recorded import recording_of
-from splitbrain.experiments.store.summary import untested_line
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.plurals import counted
 
 DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|s|m|min|h)?")
 UNITS_S = {None: 1.0, "ms": 1e-3, "s": 1.0, "m": 60.0, "min": 60.0, "h": 3600.0}

@@ -9,14 +9,14 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.sim.crash_points import CrashPoint, Write, WritesLoop
-from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.judge import Judged, judge_run
-from splitbrain.experiments.judge.judge import with_verdicts
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan import actors as plan_actors
-from splitbrain.experiments.plan.repeatable import why_not_repeatable
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan import actors as plan_actors
+from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.measure.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.results.judge import Judged, judge_run
+from splitbrain.experiments.results.judge.judge import with_verdicts
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.in_memory import InMemoryRun
 

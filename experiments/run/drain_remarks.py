@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import NodeDrained, NodeDraining, NodeReady, NodeStarted, NodeStopped
-from splitbrain.experiments.overview.formatting import seconds
-from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.recording import ROLLOUTS
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+from splitbrain.experiments.measure.recording.recording import ROLLOUTS
+from splitbrain.experiments.results.overview.formatting import seconds
 
 
 def drain_remarks(run: Recording) -> Iterator[str]:

@@ -15,25 +15,32 @@ from splitbrain.actors.real.events import (
 )
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.metrics import Recovery, recoveries
-from splitbrain.experiments.metrics.downtime import table_of
-from splitbrain.experiments.metrics.phases import labelled_faults
-from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.overview.formatting import seconds
-from splitbrain.experiments.overview.users import users_of
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import workloads_of
-from splitbrain.experiments.plan.real_servers import has_real_servers
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.error_replies import FailedCall, errors_replied, uncaught
-from splitbrain.experiments.recording.fault_hits import Hit, hits
-from splitbrain.experiments.recording.final_phase import before_final_wait
-from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.span import measured
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.define.plan.real_servers import has_real_servers
+from splitbrain.experiments.measure.metrics import Recovery, recoveries
+from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.phases import labelled_faults
+from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+from splitbrain.experiments.measure.recording.error_replies import FailedCall, errors_replied, uncaught
+from splitbrain.experiments.measure.recording.fault_hits import Hit, hits
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.recording.span import measured
+from splitbrain.experiments.results.overview.formatting import seconds
+from splitbrain.experiments.results.overview.users import users_of
+from splitbrain.experiments.results.store.summary import (
+    NEVER_SENT,
+    OTHER_ERRORS,
+    Effects,
+    FaultEffect,
+    StepRecord,
+    notes_on,
+)
 from splitbrain.experiments.run.drain_remarks import drain_remarks
 from splitbrain.experiments.run.timeline import timeline_of
-from splitbrain.experiments.store.summary import NEVER_SENT, OTHER_ERRORS, Effects, FaultEffect, StepRecord, notes_on
+from splitbrain.experiments.text.plurals import counted
 
 KEPT = 20  # maximum number of faults, and of remarks of each kind
 FLOWS_KEPT = 10
@@ -91,7 +98,7 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
 def _recovery_note(plan: Plan, recovered: Sequence[Recovery], hits: Sequence[Hit]) -> str:
     if not hits:
         return ""
-    from splitbrain.experiments.overview.caveats import of_recoveries  # lazy: only for runs with faults
+    from splitbrain.experiments.results.overview.caveats import of_recoveries  # lazy: only for runs with faults
 
     return of_recoveries(workloads_of(plan), recovered, hits)
 
@@ -99,7 +106,7 @@ def _recovery_note(plan: Plan, recovered: Sequence[Recovery], hits: Sequence[Hit
 def _steps(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
     if not plan.chaos:
         return ()
-    from splitbrain.experiments.judge.step_records import step_records  # lazy: only for runs with faults
+    from splitbrain.experiments.results.judge.step_records import step_records  # lazy: only for runs with faults
 
     return step_records(plan, recording, hits)
 
@@ -153,7 +160,10 @@ def _of_disks(plan: Plan, recording: Recording) -> Iterator[str]:
     """What the faults that stopped real servers did to their unsynced writes."""
     if not has_real_servers(plan):
         return
-    from splitbrain.experiments.recording.outside_writes import outside_remarks, outside_writes  # lazy: for servers
+    from splitbrain.experiments.measure.recording.outside_writes import (  # lazy: for servers
+        outside_remarks,
+        outside_writes,
+    )
 
     outside = outside_writes(recording)
     yield from islice(outside_remarks(recording), KEPT)
@@ -165,7 +175,7 @@ def _of_disks(plan: Plan, recording: Recording) -> Iterator[str]:
 
 def _losses(recording: Recording, outside: Mapping[int, str]) -> Iterator[str]:
     """A line on each loss of power, and on each restart that lost blocks."""
-    from splitbrain.experiments.recording.power_cuts import power_cut_ns  # lazy: for servers
+    from splitbrain.experiments.measure.recording.power_cuts import power_cut_ns  # lazy: for servers
 
     lost: dict[str, list[str]] = {}  # by server, from the events before its `PowerLost`
     forgiven: dict[str, str] = {}
@@ -196,7 +206,10 @@ def _of_shells(recording: Recording) -> Iterator[str]:
     """The outcomes of commands and of damage to files, and the servers that these excuse from being ready."""
     if not any(of_kinds(recording.events, ShellStarted)):
         return
-    from splitbrain.experiments.recording.shell_runs import excused_failures, shell_runs  # lazy: few runs have any
+    from splitbrain.experiments.measure.recording.shell_runs import (  # lazy: few runs have any
+        excused_failures,
+        shell_runs,
+    )
 
     yield from (command.text for command in shell_runs(recording)[:KEPT])
     for seen in [seen for seen in excused_failures(recording) if isinstance(seen.event, ServerNotReady)][:KEPT]:

@@ -14,16 +14,16 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.repeatable import is_repeatable
-from splitbrain.experiments.plan.user_classes import has_user_code
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.repeatable import is_repeatable
+from splitbrain.experiments.define.plan.user_classes import has_user_code
+from splitbrain.experiments.results.store import StoredRun, StoreError, Summary, create, open_run
+from splitbrain.experiments.results.store.folder import summary_of_copy
+from splitbrain.experiments.results.store.groups import sweep_of
+from splitbrain.experiments.results.store.index import Entry, entries, run_key
+from splitbrain.experiments.results.store.origin import sources_hash, versions
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.leader_places import leader_at_fault, with_leader_named
-from splitbrain.experiments.store import StoredRun, StoreError, Summary, create, open_run
-from splitbrain.experiments.store.folder import summary_of_copy
-from splitbrain.experiments.store.groups import sweep_of
-from splitbrain.experiments.store.index import Entry, entries, run_key
-from splitbrain.experiments.store.origin import sources_hash, versions
 
 if TYPE_CHECKING:
     from splitbrain.experiments.run.batch import Batch, Ended

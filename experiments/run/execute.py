@@ -18,30 +18,30 @@ from splitbrain.cluster.journal import Follow, Written
 from splitbrain.cluster.sim.interrupts import watched
 from splitbrain.cluster.user_class import load_module
 from splitbrain.cluster.user_state import has_users_servers
-from splitbrain.experiments.anomalies.anomaly import anomalies_of
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.harms.runs import impact_of_new_run, with_checks_and_doubles
-from splitbrain.experiments.judge import Judged, judge_run
-from splitbrain.experiments.judge.judge import with_verdicts
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.abilities import kind_of
-from splitbrain.experiments.plan.programs import address_notes, clock_of, has_programs, on_best_clock
-from splitbrain.experiments.plan.real_servers import has_real_servers, load_clients
-from splitbrain.experiments.plan.stored import to_run
-from splitbrain.experiments.plan.user_classes import has_user_code
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.programs import address_notes, clock_of, has_programs, on_best_clock
+from splitbrain.experiments.define.plan.real_servers import has_real_servers, load_clients
+from splitbrain.experiments.define.plan.stored import to_run
+from splitbrain.experiments.define.plan.user_classes import has_user_code
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
+from splitbrain.experiments.define.spec.systems import user_code_error
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
+from splitbrain.experiments.results.harms.runs import impact_of_new_run, with_checks_and_doubles
+from splitbrain.experiments.results.judge import Judged, judge_run
+from splitbrain.experiments.results.judge.judge import with_verdicts
+from splitbrain.experiments.results.store import Origin, StoreError, Summary, create, drop_journals
+from splitbrain.experiments.results.store.errors import is_out_of_memory
+from splitbrain.experiments.results.store.folder import OpenRun
+from splitbrain.experiments.results.store.recorded import Entries
+from splitbrain.experiments.results.store.summary import Anomaly
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.collecting import seldom_collected
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.run.first_leader import first_leader
 from splitbrain.experiments.run.recorder import RunRecorder
-from splitbrain.experiments.spec.problem import InvalidFile, Problem
-from splitbrain.experiments.spec.systems import user_code_error
-from splitbrain.experiments.store import Origin, StoreError, Summary, create, drop_journals
-from splitbrain.experiments.store.errors import is_out_of_memory
-from splitbrain.experiments.store.folder import OpenRun
-from splitbrain.experiments.store.recorded import Entries
-from splitbrain.experiments.store.summary import Anomaly
 
 NOTHING = FabricResult(digest=None, messages=0, wall_s=0.0, virtual_s=None, interrupted=True)
 UNJUDGED = Judged(verdicts={}, metrics={}, expect=(), ok=False)
@@ -207,7 +207,7 @@ class _Execution(msgspec.Struct, frozen=True):
             return self.simulated(folder.path, follow)
         labels = None
         if self.metered:
-            from splitbrain.experiments.exporters.about import about  # lazy: few runs export metrics
+            from splitbrain.experiments.results.meters.about import about  # lazy: few runs export metrics
 
             labels = about(plan, folder.origin)
 
@@ -363,7 +363,7 @@ def _close(
         summary = keep_or_remove_files(folder.path, summary)
     recorder.close()  # after an interrupt a second process may still write
     if has_user_code(plan):
-        from splitbrain.experiments.store.inputs import note_edits  # lazy: only for the user's code
+        from splitbrain.experiments.results.store.inputs import note_edits  # lazy: only for the user's code
 
         note_edits(folder.path.parent, folder.origin.group)
     folder.finish(summary)

@@ -1,8 +1,8 @@
 """Finds the region of a run's first leader. The seed chooses it, and it often decides the result."""
 
 from splitbrain.chaos.roles import ServiceRoles, meant_by_role
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.leadership import Belief, beliefs, by_group
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.leadership import Belief, beliefs, by_group
 
 
 def first_leader(run: Recording) -> str:

@@ -5,11 +5,11 @@ from collections import Counter
 import msgspec
 
 from splitbrain.cluster.sim.order import Order
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.printable import one_line
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.spec.order import written
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.spec.order import written
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.text.printable import one_line
 
 
 class Unfollowed(msgspec.Struct, frozen=True):

@@ -17,14 +17,14 @@ from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.outside_inputs import OutsideInputs
 from splitbrain.cluster.user_state import RunState, roots_of
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.decoding import decode_json
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define import plan as plans
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.store.user_code import CODE, code_of
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.kept_code import running_code_of
 from splitbrain.experiments.run.lingering_threads import limit_wait_at_exit
 from splitbrain.experiments.run.trial import try_plan
-from splitbrain.experiments.store.user_code import CODE, code_of
+from splitbrain.experiments.text.decoding import decode_json
 
 PLAN, RESULT = "plan.json", "result.json"
 BY_HASHES = "it depends on the order of a set or on `hash`, which differ between processes; iterate over `sorted(...)`"

@@ -19,10 +19,10 @@ from splitbrain.cluster.sim.fabric import failure_text, loop_of
 from splitbrain.cluster.sim.loop import CutOff, SimLoop
 from splitbrain.cluster.sim.observer import Observer
 from splitbrain.cluster.sim.simulation import Phase, Simulator
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import with_plan
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.recorder import Recorder
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import with_plan
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.recorder import Recorder
 from splitbrain.experiments.run import runner
 
 MOST_BULKS = 800

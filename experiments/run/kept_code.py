@@ -8,13 +8,13 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.user_class import Source, announcing, text_in
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.spec.catalogue import experiment_file
-from splitbrain.experiments.store import StoreError, find_run
-from splitbrain.experiments.store.description import PLAN
-from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.user_code import CODE, OwnCode, kept_code
+from splitbrain.experiments.define.spec.catalogue import experiment_file
+from splitbrain.experiments.results.store import StoreError, find_run
+from splitbrain.experiments.results.store.description import PLAN
+from splitbrain.experiments.results.store.folder import EXPERIMENT
+from splitbrain.experiments.results.store.user_code import CODE, OwnCode, kept_code
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.folding import print_to_stderr
 
 
 def folder_of(target: str | Path, store: Path) -> Path | None:
@@ -78,7 +78,7 @@ def running_code_of(
 def _commands(folder: Path) -> Iterator[str]:
     """A line for each shell command of the run's faults, and each `bootstrap`, which built-in servers have too."""
     from splitbrain.chaos.schedule import every_step  # lazy: only for stored plans
-    from splitbrain.experiments.plan.plan import decode  # lazy: only for stored plans
+    from splitbrain.experiments.define.plan.plan import decode  # lazy: only for stored plans
 
     with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):  # reported when the plan is loaded
         plan = decode((folder / PLAN).read_bytes())

@@ -6,10 +6,10 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.processes.node_files import FOLDER, LEFT_OUT
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.short_path import near
-from splitbrain.experiments.store import Summary
-from splitbrain.experiments.store.removal import size_text
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store.removal import size_text
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.text.short_path import near
 
 
 def keep_or_remove_files(run: Path, summary: Summary) -> Summary:

@@ -10,10 +10,10 @@ from splitbrain.actors.message import NodeId
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.journal import FaultInjected, NodeStopped
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import event_types, topology_of
-from splitbrain.experiments.store import StoredRun, StoreError, tables
-from splitbrain.experiments.store.verified import verify_record
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import event_types, topology_of
+from splitbrain.experiments.results.store import StoredRun, StoreError, tables
+from splitbrain.experiments.results.store.verified import verify_record
 
 TARGET_SETTINGS = {
     **dict.fromkeys(("clock_jump", "crash", "delay", "kill", "pause", "power_loss", "slow_fsync"), "nodes"),

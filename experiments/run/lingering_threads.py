@@ -8,7 +8,7 @@ import time
 from contextlib import suppress
 
 from splitbrain.cluster.failures import RAY_SHUTDOWN
-from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.text.folding import print_to_stderr
 
 GRACE_S = 3
 

@@ -6,7 +6,7 @@ from splitbrain.cluster.engine.in_flight import type_of
 from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.sim.pending import Pending
-from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.text.bad_request import BadRequest
 
 
 def message_keys(action: str, entry: Pending, loop: SimLoop) -> dict[str, Any]:

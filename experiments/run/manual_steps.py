@@ -16,24 +16,24 @@ from splitbrain.chaos.target_resolver import TargetResolver
 from splitbrain.chaos.targets import HOTTEST, service_named
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.user_class import short_name
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.plan import PartPlan, Plan
-from splitbrain.experiments.plan import actors as plan_actors
-from splitbrain.experiments.plan.schedule import plan_of
-from splitbrain.experiments.spec.condition_checks import conditions_in, never_true
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.fault_support import FaultSupport
-from splitbrain.experiments.spec.file_model import Unreadable
-from splitbrain.experiments.spec.fitted import Schedule
-from splitbrain.experiments.spec.limits import check_step_limits
-from splitbrain.experiments.spec.name_checks import functions_of
-from splitbrain.experiments.spec.parts import ChosenSystem
-from splitbrain.experiments.spec.problem import Finding, InvalidFile
-from splitbrain.experiments.spec.relative_paths import resolve_paths
-from splitbrain.experiments.spec.schedule import step_model
-from splitbrain.experiments.spec.schedule_checks import check_step
-from splitbrain.experiments.spec.step_references import hit_references, no_such_step
+from splitbrain.experiments.define.plan import PartPlan, Plan
+from splitbrain.experiments.define.plan import actors as plan_actors
+from splitbrain.experiments.define.plan.schedule import plan_of
+from splitbrain.experiments.define.spec.condition_checks import conditions_in, never_true
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.fault_support import FaultSupport
+from splitbrain.experiments.define.spec.file_model import Unreadable
+from splitbrain.experiments.define.spec.fitted import Schedule
+from splitbrain.experiments.define.spec.limits import check_step_limits
+from splitbrain.experiments.define.spec.name_checks import functions_of
+from splitbrain.experiments.define.spec.parts import ChosenSystem
+from splitbrain.experiments.define.spec.problem import Finding, InvalidFile
+from splitbrain.experiments.define.spec.relative_paths import resolve_paths
+from splitbrain.experiments.define.spec.schedule import step_model
+from splitbrain.experiments.define.spec.schedule_checks import check_step
+from splitbrain.experiments.define.spec.step_references import hit_references, no_such_step
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
 
 STEP_KEYS = ("for", "until", "name", "max_affected", "allow_empty", "with")
 """The keys of a step that a caller may give. All other keys are the fault's."""

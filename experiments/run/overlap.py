@@ -12,14 +12,14 @@ from typing import TypeAlias
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import Progress, runs_in_memory
 from splitbrain.cluster.models.hosts import pack_hosts
-from splitbrain.experiments.harms.late_runs import is_unmet_by_lag, lost_throughput_to_lag
-from splitbrain.experiments.harms.severity import is_grave
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.plan.stored import to_run
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.plan.stored import to_run
+from splitbrain.experiments.results.harms.late_runs import is_unmet_by_lag, lost_throughput_to_lag
+from splitbrain.experiments.results.harms.severity import is_grave
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.side_by_side import Run, side_by_side
-from splitbrain.experiments.store import Summary
 
 Outcome: TypeAlias = Finished | Exception
 

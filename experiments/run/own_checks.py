@@ -7,18 +7,18 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers import CHECKERS, foreign
-from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.foreign import UNSAID
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, Model, UnusableModel
-from splitbrain.experiments.checkers.linearizable.models.user_defined import model_of
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.formats.values import thawed
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.measure.checkers import CHECKERS, foreign
+from splitbrain.experiments.measure.checkers.checker import Checker
+from splitbrain.experiments.measure.checkers.columns import columns_of
+from splitbrain.experiments.measure.checkers.foreign import UNSAID
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.models import MODELS, BadOperation, Model, UnusableModel
+from splitbrain.experiments.measure.checkers.linearizable.models.user_defined import model_of
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.formats.values import thawed
+from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.run.checking import Read, bad_operation, judge_by_name, notes_on
+from splitbrain.experiments.text.bad_request import BadRequest
 
 
 class Subject(NamedTuple):

@@ -11,8 +11,8 @@ import msgspec
 from splitbrain.cluster.user_class import PREFIX, Source
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.cluster.user_modules import in_place_of_files
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.store.user_code import OwnCode, code_of
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.store.user_code import OwnCode, code_of
 
 _LOCK = threading.RLock()  # the mapping from paths to sources is global
 

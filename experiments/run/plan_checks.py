@@ -9,26 +9,26 @@ from splitbrain.chaos import conditions
 from splitbrain.chaos.schedule import Step, every_step, fault_of
 from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.cluster.models.latency import profile_names, profile_of
-from splitbrain.experiments import expect
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import split_check_name
-from splitbrain.experiments.checkers.linearizable.models import model_named
-from splitbrain.experiments.checkers.own.functions import load_function
-from splitbrain.experiments.judge import named_checkers
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan import actors as plan_actors
-from splitbrain.experiments.plan.abilities import kind_of
-from splitbrain.experiments.plan.programs import has_programs
-from splitbrain.experiments.spec import fields
-from splitbrain.experiments.spec.client_pools import given_regions
-from splitbrain.experiments.spec.fault_support import FaultSupport
-from splitbrain.experiments.spec.models import MAX_NODES
-from splitbrain.experiments.spec.order import why_no_order
-from splitbrain.experiments.spec.parts import ChosenSystem
-from splitbrain.experiments.spec.placement_checks import why_no_clients
-from splitbrain.experiments.spec.program_command import why_not_executable
-from splitbrain.experiments.spec.quantities import LONGEST_NS
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan import actors as plan_actors
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.programs import has_programs
+from splitbrain.experiments.define.spec import fields
+from splitbrain.experiments.define.spec.client_pools import given_regions
+from splitbrain.experiments.define.spec.fault_support import FaultSupport
+from splitbrain.experiments.define.spec.models import MAX_NODES
+from splitbrain.experiments.define.spec.order import why_no_order
+from splitbrain.experiments.define.spec.parts import ChosenSystem
+from splitbrain.experiments.define.spec.placement_checks import why_no_clients
+from splitbrain.experiments.define.spec.program_command import why_not_executable
+from splitbrain.experiments.define.spec.quantities import LONGEST_NS
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.checker import split_check_name
+from splitbrain.experiments.measure.checkers.linearizable.models import model_named
+from splitbrain.experiments.measure.checkers.own.functions import load_function
+from splitbrain.experiments.results.judge import named_checkers
+from splitbrain.experiments.text.near_words import did_you_mean
 
 MAX_SEED = fields.MAX_SEED
 

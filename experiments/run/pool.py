@@ -25,9 +25,9 @@ from typing import Any, TypeVar
 from weakref import WeakSet
 
 from splitbrain.cluster.sim.interrupts import Interrupts
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.run.collecting import collect_between_runs, collect_seldom
 from splitbrain.experiments.run.lingering_threads import limit_wait_at_exit
+from splitbrain.experiments.text.bad_request import BadRequest
 
 T = TypeVar("T")
 INTERRUPT_EVERY_S = 0.1

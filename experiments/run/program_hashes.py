@@ -8,9 +8,9 @@ from splitbrain.cluster.processes.hashes import hash_of
 from splitbrain.cluster.processes.logs import FOLDER
 from splitbrain.cluster.user_class import local_path
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.spec.program_command import files_of
-from splitbrain.experiments.store.program_hashes import HASHES, kept_hashes
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.spec.program_command import files_of
+from splitbrain.experiments.results.store.program_hashes import HASHES, kept_hashes
 
 
 def keep_hashes(folder: Path, plan: Plan) -> None:

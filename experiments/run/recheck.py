@@ -2,14 +2,14 @@
 
 from collections.abc import Iterator
 
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.judge import Judged, judge_run
-from splitbrain.experiments.judge.judge import PRIVATE_STATE, with_stored, with_verdicts
-from splitbrain.experiments.judge.verdicts import stored_verdict
-from splitbrain.experiments.plan.stored import StoredPlan
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan.stored import StoredPlan
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.judge import Judged, judge_run
+from splitbrain.experiments.results.judge.judge import PRIVATE_STATE, with_stored, with_verdicts
+from splitbrain.experiments.results.judge.verdicts import stored_verdict
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.run.crash_points import NAME, why_no_crash_points, with_crash_points
-from splitbrain.experiments.store import StoredRun
 
 CRASH_POINTS = "the crash points execute the Python files that the run names"
 INEXACT = "the record alone gives another one, and the run's release did not describe the classes that the run names"

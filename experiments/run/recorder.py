@@ -6,13 +6,13 @@ from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.cluster.journal import Written
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.judge.streaming_checkers import StreamingCheckers
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.store import finalise
+from splitbrain.experiments.results.store.recorded import Finaliser
 from splitbrain.experiments.run.second_process import Outcome, SecondProcess, can_fork
-from splitbrain.experiments.store import finalise
-from splitbrain.experiments.store.recorded import Finaliser
+from splitbrain.experiments.run.streaming_checkers import StreamingCheckers
 
 FORK_AFTER = 10_000  # entries; a shorter run ends before a second process pays off
 

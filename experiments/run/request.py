@@ -10,30 +10,30 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.decoding import decode_json, decoded
-from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.abilities import kind_of
-from splitbrain.experiments.plan.plan import plain_text, with_own_defaults
-from splitbrain.experiments.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.scenario import MAX_PLACES
-from splitbrain.experiments.selection import Selection, selected, selects
-from splitbrain.experiments.spec import InvalidFile, Problem, Spec, load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
-from splitbrain.experiments.spec.document import read_tree, tree_of
-from splitbrain.experiments.spec.load import source_of, spec_of
-from splitbrain.experiments.spec.models import MAX_REPEATS
-from splitbrain.experiments.spec.problem import dotted_path
-from splitbrain.experiments.spec.relative_paths import locate
-from splitbrain.experiments.spec.warning_table import Warn
-from splitbrain.experiments.store import StoreError, checksums, find_run
-from splitbrain.experiments.store.description import PLAN, is_run_folder
-from splitbrain.experiments.store.errors import DamagedRun
-from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.user_code import CODE, use_code
+from splitbrain.experiments.define import plan as plans
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.plan import plain_text, with_own_defaults
+from splitbrain.experiments.define.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.scenario import MAX_PLACES
+from splitbrain.experiments.define.selection import Selection, selected, selects
+from splitbrain.experiments.define.spec import InvalidFile, Problem, Spec, load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG, experiment_file
+from splitbrain.experiments.define.spec.document import read_tree, tree_of
+from splitbrain.experiments.define.spec.load import source_of, spec_of
+from splitbrain.experiments.define.spec.models import MAX_REPEATS
+from splitbrain.experiments.define.spec.problem import dotted_path
+from splitbrain.experiments.define.spec.relative_paths import locate
+from splitbrain.experiments.define.spec.warning_table import Warn
+from splitbrain.experiments.results.store import StoreError, checksums, find_run
+from splitbrain.experiments.results.store.description import PLAN, is_run_folder
+from splitbrain.experiments.results.store.errors import DamagedRun
+from splitbrain.experiments.results.store.folder import EXPERIMENT
+from splitbrain.experiments.results.store.user_code import CODE, use_code
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.decoding import decode_json, decoded
+from splitbrain.experiments.text.near_words import did_you_mean
 
 __all__ = ["BadRequest", "Changes", "RunRequest", "only_plan", "overrides", "plans_of", "plans_of_mapping"]
 
@@ -258,7 +258,7 @@ def _plan_bytes(path: Path) -> bytes:
     data = path.read_bytes()
     if path.name == PLAN:
         return data
-    from splitbrain.experiments.plan.file_paths import map_plan_paths  # lazy: only for saved plays
+    from splitbrain.experiments.define.plan.file_paths import map_plan_paths  # lazy: only for saved plays
 
     return msgspec.json.encode(map_plan_paths(decode_json(data, object), partial(locate, finding=path)))
 

@@ -7,22 +7,22 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.user_class import is_current
-from splitbrain.experiments import defaults
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.programs import with_clock
+from splitbrain.experiments.define import defaults
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.programs import with_clock
+from splitbrain.experiments.define.spec.document import read_tree
+from splitbrain.experiments.define.spec.load import read_extended
+from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.store.folder import EXPERIMENT
+from splitbrain.experiments.results.store.groups import ID, has_finished, sweep_of
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.input_files import Snapshot
+from splitbrain.experiments.results.store.inputs import Build, Standing, outdated_by, outdated_since, standing
+from splitbrain.experiments.results.store.user_code import kept_code
 from splitbrain.experiments.run.beginning import Begun
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.request import Changes, RunRequest, load_changed
 from splitbrain.experiments.run.stored_sweeps import PlanIndex
-from splitbrain.experiments.spec.document import read_tree
-from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.store import StoredRun, StoreError, open_run
-from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.groups import ID, has_finished, sweep_of
-from splitbrain.experiments.store.index import Entry, entries
-from splitbrain.experiments.store.input_files import Snapshot
-from splitbrain.experiments.store.inputs import Build, Standing, outdated_by, outdated_since, standing
-from splitbrain.experiments.store.user_code import kept_code
 
 
 def continued(new: Begun, changes: Changes, store: Path, *, inputs: Snapshot | None, running: Collection[str]) -> Begun:

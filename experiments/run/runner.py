@@ -16,10 +16,9 @@ from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.distributions import RandomDurationNs, at_least
 from splitbrain.cluster.models.nic import NicModel
 from splitbrain.cluster.order_steps import Handover
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.defaults import FIRST, STRICT_FOLLOWERS, is_on, values_at
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import (
+from splitbrain.experiments.define.defaults import FIRST, STRICT_FOLLOWERS, is_on, values_at
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import (
     allows_any_timer,
     checks_invariants,
     client_pools,
@@ -30,10 +29,11 @@ from splitbrain.experiments.plan.actors import (
     topology_of,
     workload_of,
 )
-from splitbrain.experiments.plan.key_rotation import rotation_of
-from splitbrain.experiments.plan.real_servers import log_patterns, plan_faults
-from splitbrain.experiments.plan.stored import to_run
+from splitbrain.experiments.define.plan.key_rotation import rotation_of
+from splitbrain.experiments.define.plan.real_servers import log_patterns, plan_faults
+from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.run.watched_director import WatchedDirector
+from splitbrain.experiments.text.bad_request import BadRequest
 
 STRICT_INVARIANTS = "cluster.fabric:Setup.strict_invariants"  # its row in `defaults.CHANGES`
 AWAITS_RESTARTS = "cluster.fabric:Setup.awaits_restarts"  # likewise
@@ -66,7 +66,7 @@ def run_plan(
     workloads = [part.called for part in plan.workloads]
     director = WatchedDirector(controller_of(plan), setup.topology, about, workloads, duration_ns=setup.duration_ns)
     if plan.fabric == RAY:
-        from splitbrain.experiments.plan.user_files import user_files  # lazy: only a cluster is sent files
+        from splitbrain.experiments.define.plan.user_files import user_files  # lazy: only a cluster is sent files
 
         options["files"] = user_files(plan)
     fabric = load_fabric(plan.fabric)

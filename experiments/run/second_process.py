@@ -15,19 +15,19 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.cluster.available_cores import cores
-from splitbrain.experiments.anomalies.anomaly import anomalies_of
-from splitbrain.experiments.harms.runs import impact_of_new_run
-from splitbrain.experiments.judge import Judged, judge_run
-from splitbrain.experiments.judge.streaming_checkers import StreamingCheckers
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
+from splitbrain.experiments.results.harms.runs import impact_of_new_run
+from splitbrain.experiments.results.judge import Judged, judge_run
+from splitbrain.experiments.results.store.folder import JOURNALS
+from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.recorded import finalise_growing
+from splitbrain.experiments.results.store.summary import Anomaly, Effects
+from splitbrain.experiments.results.store.user_code import CODE
 from splitbrain.experiments.run.collecting import release_last_run
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.run.first_leader import first_leader
-from splitbrain.experiments.store.folder import JOURNALS
-from splitbrain.experiments.store.harms import Impact
-from splitbrain.experiments.store.recorded import finalise_growing
-from splitbrain.experiments.store.summary import Anomaly, Effects
-from splitbrain.experiments.store.user_code import CODE
+from splitbrain.experiments.run.streaming_checkers import StreamingCheckers
 
 POLL_S = 0.005  # between polls of a journal that has nothing new
 
@@ -56,7 +56,7 @@ class SecondProcess:
 
     def __init__(self, folder: Path, plan: Plan) -> None:
         """Start it. Raises OSError if that fails."""
-        from splitbrain.experiments.checkers.linearizable.workers import (
+        from splitbrain.experiments.measure.checkers.linearizable.workers import (
             Workers,
         )  # imported here: a short run needs no process
 

@@ -18,16 +18,16 @@ from splitbrain.cluster.guard.shared_state import names_used_by
 from splitbrain.cluster.guard.unnoticed import unnoticed
 from splitbrain.cluster.observed_code import observing
 from splitbrain.cluster.user_class import load_module
-from splitbrain.experiments.checkers.checker import split_check_name
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.expect import parse
-from splitbrain.experiments.judge.judge import PRIVATE_STATE, named_checkers
-from splitbrain.experiments.judge.verdicts import reads_operations
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import checks_invariants, servers_of
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import checks_invariants, servers_of
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.measure.checkers.checker import split_check_name
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.measure.expect import parse
+from splitbrain.experiments.results.judge.judge import PRIVATE_STATE, named_checkers
+from splitbrain.experiments.results.judge.verdicts import reads_operations
 from splitbrain.experiments.run.trial import CRASHED, OPT_OUT, Trial, private_clause, try_plan
-from splitbrain.experiments.spec.problem import InvalidFile
 
 if TYPE_CHECKING:
     from splitbrain.experiments.run.execute import Finished

@@ -1,6 +1,6 @@
 """Runs on Ray at the same time. Their work is done by Ray's actors, so a thread drives each.
 
-On a cluster, a run starts when it has machines of its own; see `cluster/live/reservation.py`.
+On a cluster, a run starts when it has machines of its own; see `cluster/ray_fabric/reservation.py`.
 """
 
 import threading
@@ -14,9 +14,9 @@ from typing import Generic, TypeAlias, TypeVar
 from splitbrain.cluster.fabric import Progress, reserve_machines, unwatched
 from splitbrain.cluster.machine_wait import MachineWait
 from splitbrain.cluster.ray_job import joins_cluster
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.plan.stored import to_run
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.plan.stored import to_run
 
 R = TypeVar("R")
 MOST_RUNS = 32  # at a time, by default: the driver's machine has a coordinator for each, and checks them all

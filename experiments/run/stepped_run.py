@@ -40,15 +40,15 @@ from splitbrain.cluster.sim.fabric import code_that_failed, open_journals, resul
 from splitbrain.cluster.sim.observer import MessageObserver
 from splitbrain.cluster.sim.pending import Counts, Emitted, Pending, StepResult, described, outcome_of, pending_of
 from splitbrain.cluster.sim.simulation import Phase
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.plan import Plan, timeline
-from splitbrain.experiments.plan.abilities import require
-from splitbrain.experiments.plan.programs import with_clock
+from splitbrain.experiments.define.plan import Plan, timeline
+from splitbrain.experiments.define.plan.abilities import require
+from splitbrain.experiments.define.plan.programs import with_clock
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import failure_of
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.manual_steps import hottest_words, with_hottest_named
 from splitbrain.experiments.run.pinned_code import PinnedCode
+from splitbrain.experiments.text.bad_request import BadRequest
 
 OF_FAULTS = (FaultInjected, FaultHealed, FaultSkipped, RunStopped)
 

@@ -10,16 +10,16 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from splitbrain.experiments.decoding import decode_json
-from splitbrain.experiments.plan import Plan, encode
-from splitbrain.experiments.plan.earlier_defaults import with_all_settings
-from splitbrain.experiments.plan.programs import with_clock
-from splitbrain.experiments.plan.user_classes import user_class_paths
-from splitbrain.experiments.store import StoredRun, StoreError, open_run
-from splitbrain.experiments.store.description import PLAN
-from splitbrain.experiments.store.groups import sweep_of
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.other_releases import release_of, this_release
+from splitbrain.experiments.define.plan import Plan, encode
+from splitbrain.experiments.define.plan.earlier_defaults import with_all_settings
+from splitbrain.experiments.define.plan.programs import with_clock
+from splitbrain.experiments.define.plan.user_classes import user_class_paths
+from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.store.description import PLAN
+from splitbrain.experiments.results.store.groups import sweep_of
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.other_releases import release_of, this_release
+from splitbrain.experiments.text.decoding import decode_json
 
 
 class PlanIndex:

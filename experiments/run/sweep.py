@@ -13,20 +13,12 @@ import msgspec
 
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments import defaults
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.overview.readings import over_runs
-from splitbrain.experiments.plan import Plan, encode
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.run.batch import Batch, Ended, run_batch
-from splitbrain.experiments.run.equal_runs import repeats
-from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.run.resuming import standing_of
-from splitbrain.experiments.run.stored_sweeps import PlanIndex, next_group, repetitions, similar_sweeps
-from splitbrain.experiments.spec.document import Tree, read_tree
-from splitbrain.experiments.spec.idle_settings import idle_settings
-from splitbrain.experiments.spec.load import (
+from splitbrain.experiments.define import defaults
+from splitbrain.experiments.define.plan import Plan, encode
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.document import Tree, read_tree
+from splitbrain.experiments.define.spec.idle_settings import idle_settings
+from splitbrain.experiments.define.spec.load import (
     MAX_RUNS,
     Point,
     Spec,
@@ -37,17 +29,25 @@ from splitbrain.experiments.spec.load import (
     why_overridden,
     with_overrides,
 )
-from splitbrain.experiments.spec.points import FIXED, MAX_POINTS, Swept
-from splitbrain.experiments.spec.problem import InvalidFile, Problem, dotted_path, path_text
-from splitbrain.experiments.spec.warning_table import Warn, about_system
-from splitbrain.experiments.store import StoredRun, StoreError, Summary
-from splitbrain.experiments.store.groups import has_finished, holding_group, sweep_of
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.input_files import Snapshot
-from splitbrain.experiments.store.inputs import inputs_of_plans, keep_inputs, standing
-from splitbrain.experiments.store.naming import groups_in_order
-from splitbrain.experiments.store.other_releases import measured_anew, release_of, this_release
-from splitbrain.experiments.store.tables import write_rows
+from splitbrain.experiments.define.spec.points import FIXED, MAX_POINTS, Swept
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem, dotted_path, path_text
+from splitbrain.experiments.define.spec.warning_table import Warn, about_system
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.results.overview.readings import over_runs
+from splitbrain.experiments.results.store import StoredRun, StoreError, Summary
+from splitbrain.experiments.results.store.groups import has_finished, holding_group, sweep_of
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.input_files import Snapshot
+from splitbrain.experiments.results.store.inputs import inputs_of_plans, keep_inputs, standing
+from splitbrain.experiments.results.store.naming import groups_in_order
+from splitbrain.experiments.results.store.other_releases import measured_anew, release_of, this_release
+from splitbrain.experiments.results.store.tables import write_rows
+from splitbrain.experiments.run.batch import Batch, Ended, run_batch
+from splitbrain.experiments.run.equal_runs import repeats
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.run.resuming import standing_of
+from splitbrain.experiments.run.stored_sweeps import PlanIndex, next_group, repetitions, similar_sweeps
+from splitbrain.experiments.text.bad_request import BadRequest
 
 SHARES_TIMES = "experiments.run.sweep:SHARES_TIMES"  # its row in `defaults.CHANGES`
 

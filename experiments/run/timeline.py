@@ -5,15 +5,15 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
 
-from splitbrain.experiments.metrics.phases import MEASURED, labelled_faults
-from splitbrain.experiments.overview.users import divided, steps_of
-from splitbrain.experiments.recording import FaultRecord, Recording
-from splitbrain.experiments.recording.fault_hits import Hit
-from splitbrain.experiments.recording.intervals import Intervals
-from splitbrain.experiments.recording.leadership import Belief
-from splitbrain.experiments.recording.span import Span, measured
+from splitbrain.experiments.measure.metrics.phases import MEASURED, labelled_faults
+from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.recording.fault_hits import Hit
+from splitbrain.experiments.measure.recording.intervals import Intervals
+from splitbrain.experiments.measure.recording.leadership import Belief
+from splitbrain.experiments.measure.recording.span import Span, measured
+from splitbrain.experiments.results.overview.users import divided, steps_of
+from splitbrain.experiments.results.store.timeline import STEPS, FaultSteps, LeaderSteps, Timeline
 from splitbrain.experiments.run.first_leader import beliefs_by_service
-from splitbrain.experiments.store.timeline import STEPS, FaultSteps, LeaderSteps, Timeline
 
 
 def timeline_of(run: Recording, hits: Sequence[Hit]) -> Timeline | None:
@@ -58,7 +58,7 @@ def _steps_of(fault: FaultRecord, run: Recording) -> range:
 
 def _title(fault: FaultRecord, run: Recording) -> str:
     """A fault's title. Strips name only regions, so servers of one region get its name: `n1 in us-east-1 crashed`."""
-    from splitbrain.experiments.overview.fault_words import fault_title  # lazy: only for runs with faults
+    from splitbrain.experiments.results.overview.fault_words import fault_title  # lazy: only for runs with faults
 
     title, topology = fault_title(fault, run), run.topology
     regions = {topology.name(node): topology.regions[node] for node in topology.servers}

@@ -22,32 +22,32 @@ from splitbrain.cluster.processes.distinct_lines import DistinctLines, Occurrenc
 from splitbrain.cluster.processes.failpoints import Failpoint, Hits
 from splitbrain.cluster.sim.interrupts import watched
 from splitbrain.cluster.sim.loop import CutOff as CutOff  # a released name of this module
-from splitbrain.experiments import expect
-from splitbrain.experiments.anomalies.anomaly import anomalies_of
-from splitbrain.experiments.checkers.own.errors import check_errors, metric_errors
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.expect.judgement import Holds
-from splitbrain.experiments.judge import named_checkers
-from splitbrain.experiments.judge.log_search import LogSearch
-from splitbrain.experiments.judge.untested import Gaps, gaps_of, gaps_without_checks
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.metrics import METRICS, Sample, after_warm_up, measure
-from splitbrain.experiments.metrics.own import own_outcomes
-from splitbrain.experiments.metrics.sample import NoValue
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.abilities import kind_of, require
-from splitbrain.experiments.plan.programs import clock_of, on_best_clock
-from splitbrain.experiments.plan.repeatable import why_not_repeatable
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import kind_of, require
+from splitbrain.experiments.define.plan.programs import clock_of, on_best_clock
+from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import Point, Spec, spec_of
+from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.measure.expect.judgement import Holds
+from splitbrain.experiments.measure.metrics import METRICS, Sample, after_warm_up, measure
+from splitbrain.experiments.measure.metrics.own import own_outcomes
+from splitbrain.experiments.measure.metrics.sample import NoValue
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
+from splitbrain.experiments.results.judge import named_checkers
+from splitbrain.experiments.results.judge.log_search import LogSearch
+from splitbrain.experiments.results.judge.untested import Gaps, gaps_of, gaps_without_checks
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
+from splitbrain.experiments.results.store.summary import Anomaly
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.following import Unfollowed, unfollowed
 from splitbrain.experiments.run.in_memory import MOST_BULKS, InMemoryRun
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import Point, Spec, spec_of
-from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.store.summary import Anomaly
 
 DOCUMENT = "<document>"
 WITHOUT_MUTANT = 25  # times `MOST_BULKS`: its steps are the load of its file, and a run that is cut off shows nothing
@@ -132,7 +132,7 @@ def try_document(document: Mapping[str, Any], seed: int | None = None, *, with_d
         with_digest: also make the digest of all that happened, which takes about a seventh of the time.
 
     Raises:
-        splitbrain.experiments.spec.InvalidFile: it is not a valid experiment.
+        splitbrain.experiments.define.spec.InvalidFile: it is not a valid experiment.
         SeveralRuns: it describes more than one run.
     """
     return try_plan(plan_of(document, seed), with_digest=with_digest)

@@ -17,17 +17,17 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.named import who_is
 from splitbrain.cluster.sim.trace import Divergence, TraceLine, first_divergence
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan import actors as plan_actors
-from splitbrain.experiments.plan.abilities import kind_of
-from splitbrain.experiments.plan.real_servers import has_real_servers
-from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.define import plan as plans
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan import actors as plan_actors
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.fresh_runs import BY_HASHES, PLAN, folder_with, fresh_run, output_of, started
 from splitbrain.experiments.run.kept_code import running_code_of
 from splitbrain.experiments.run.lingering_threads import limit_wait_at_exit
 from splitbrain.experiments.run.packet_difference import with_difference
+from splitbrain.experiments.text.plurals import counted
 
 RUNS_BEFORE = {"1": 0, "2": 1}  # by hash seed
 BY_PROCESS = "two new processes agree with each other, but not with the stored run"

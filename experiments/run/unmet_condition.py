@@ -5,8 +5,8 @@ from collections.abc import Iterable, Iterator
 
 from splitbrain.cluster.journal import FaultInjected
 from splitbrain.cluster.sim.node_state import NodeState
-from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.run.stepped_run import SteppedRun
+from splitbrain.experiments.text.node_ranges import short_lists
 
 _SHORT = reprlib.Repr()
 _SHORT.maxdict, _SHORT.maxstring, _SHORT.maxother = 6, 80, 80

@@ -16,11 +16,11 @@ from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.director import Crashes, Director
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording.fault_details import shown_detail
-from splitbrain.experiments.recording.long_history import ENDLESS_NS
+from splitbrain.experiments.measure.recording.fault_details import shown_detail
+from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.exporters.meters import Metric
+    from splitbrain.experiments.results.meters.meters import Metric
 
 State = Literal["up", "down", "paused"]
 LinkState = Literal["cut", "lossy", "slow", "troubled"]
@@ -82,7 +82,9 @@ class WatchedDirector(Director):
         self._topology = topology
         self._meters = None
         if about is not None:
-            from splitbrain.experiments.exporters.meters import PrometheusCollector  # lazy: few runs export metrics
+            from splitbrain.experiments.results.meters.meters import (
+                PrometheusCollector,  # lazy: few runs export metrics
+            )
 
             self._meters = PrometheusCollector(topology, dict(about), workloads, until_ns=duration_ns)
         self._wanted = None if director.watches is None else frozenset(director.watches)

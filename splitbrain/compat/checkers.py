@@ -4,15 +4,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.internal.ring_membership import (
+from splitbrain.experiments.measure.checkers.internal.ring_membership import (
     done_despite_refusal,
     reversed_for_good,
     reversed_late,
 )
-from splitbrain.experiments.checkers.linearizable.single import numbered_steps
-from splitbrain.experiments.checkers.messages.dependencies import cycles
-from splitbrain.experiments.checkers.messages.polls import traffic_of
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.measure.checkers.linearizable.single import numbered_steps
+from splitbrain.experiments.measure.checkers.messages.dependencies import cycles
+from splitbrain.experiments.measure.checkers.messages.polls import traffic_of
+from splitbrain.experiments.measure.recording import Recording
 
 Case: TypeAlias = tuple[str, dict[str, Any]]
 

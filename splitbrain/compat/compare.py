@@ -6,8 +6,8 @@ from splitbrain.experiments.compare.comparison import CHANGES, JudgedRow
 from splitbrain.experiments.compare.sides import match
 from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.compare.words import SMALL
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.results.store import StoredRun
 
 NAMED = (*CHANGES, SMALL)
 NO_METRIC = metric_definition("")

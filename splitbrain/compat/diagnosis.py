@@ -4,16 +4,24 @@ from collections.abc import Iterable, Sequence
 
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.diagnosis import splitter, words
-from splitbrain.experiments.diagnosis.causes import DEVICES, LONGER, MIN_SHARE, SHARED, Attribution, Cause, Finding
-from splitbrain.experiments.diagnosis.evidence import REPORTS
-from splitbrain.experiments.diagnosis.inquiry import Ends, Growth, SpikeInquiry
-from splitbrain.experiments.diagnosis.location import locate
-from splitbrain.experiments.diagnosis.message_log import Change, MessageLog, find_standstills
-from splitbrain.experiments.diagnosis.portions import CLIENTS, Breakdown, Notes, Standstills, WaitSite
-from splitbrain.experiments.diagnosis.why import explain
-from splitbrain.experiments.exporters.causes import Step
-from splitbrain.experiments.exporters.spans import Traced
+from splitbrain.experiments.tools.debug.diagnosis import splitter, words
+from splitbrain.experiments.tools.debug.diagnosis.causes import (
+    DEVICES,
+    LONGER,
+    MIN_SHARE,
+    SHARED,
+    Attribution,
+    Cause,
+    Finding,
+)
+from splitbrain.experiments.tools.debug.diagnosis.evidence import REPORTS
+from splitbrain.experiments.tools.debug.diagnosis.inquiry import Ends, Growth, SpikeInquiry
+from splitbrain.experiments.tools.debug.diagnosis.location import locate
+from splitbrain.experiments.tools.debug.diagnosis.message_log import Change, MessageLog, find_standstills
+from splitbrain.experiments.tools.debug.diagnosis.portions import CLIENTS, Breakdown, Notes, Standstills, WaitSite
+from splitbrain.experiments.tools.debug.diagnosis.why import explain
+from splitbrain.experiments.views.exporters.causes import Step
+from splitbrain.experiments.views.exporters.spans import Traced
 
 TOLD = REPORTS
 NO_ANSWER = ("wait: timer retry", "wait: timer pause", "wait: timer deadline")

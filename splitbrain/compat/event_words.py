@@ -22,11 +22,11 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.cluster.named import who_is
 from splitbrain.compat.message_capture import CapturedMessage, voters
-from splitbrain.experiments.checkers.internal.invariants import after_what
-from splitbrain.experiments.checkers.internal.raft_replay import entry_named
-from splitbrain.experiments.counterexample.focus import Focus
-from splitbrain.experiments.plurals import plural
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal.invariants import after_what
+from splitbrain.experiments.measure.checkers.internal.raft_replay import entry_named
+from splitbrain.experiments.measure.recording import Observed
+from splitbrain.experiments.text.plurals import plural
+from splitbrain.experiments.tools.search.counterexample.focus import Focus
 
 NAMED, FIRST, SECOND, LAST = range(4)
 """Priorities: named by the verdict's reason; always shown; shown if there is room; only if there is much room."""

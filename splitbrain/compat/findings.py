@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 from pathlib import Path
 
-from splitbrain.experiments.counterexample.file import header_for
-from splitbrain.experiments.counterexample.finding import finding_text
-from splitbrain.experiments.counterexample.shrink import Shrunk
-from splitbrain.experiments.spec.finding_header import Header, header_of
+from splitbrain.experiments.define.spec.finding_header import Header, header_of
+from splitbrain.experiments.tools.search.counterexample.file import header_for
+from splitbrain.experiments.tools.search.counterexample.finding import finding_text
+from splitbrain.experiments.tools.search.counterexample.shrink import Shrunk
 
 Marks = Header
 marks_of = header_of

@@ -3,11 +3,11 @@
 from collections.abc import Iterable
 from typing import Any, BinaryIO
 
-from splitbrain.experiments.checkers.columns import Columns
-from splitbrain.experiments.formats.building import HistoryBuilder, Rows
-from splitbrain.experiments.formats.jepsen_log import forms_in
-from splitbrain.experiments.formats.recognition import recognise_head
-from splitbrain.experiments.formats.source import SEEN_BYTES
+from splitbrain.experiments.measure.checkers.columns import Columns
+from splitbrain.experiments.measure.formats.building import HistoryBuilder, Rows
+from splitbrain.experiments.measure.formats.jepsen_log import forms_in
+from splitbrain.experiments.measure.formats.recognition import recognise_head
+from splitbrain.experiments.measure.formats.source import SEEN_BYTES
 
 
 def columns_from(rows: Iterable[Rows], *, failed: str = "dropped") -> Columns:

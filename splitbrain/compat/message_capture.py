@@ -7,9 +7,9 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.protocols.raft.messages import Vote
 from splitbrain.cluster.sim.observer import MessageObserver
-from splitbrain.experiments.counterexample.subjects import CapturedMessage as CapturedMessage
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.run.in_memory import InMemoryRun
+from splitbrain.experiments.tools.search.counterexample.subjects import CapturedMessage as CapturedMessage
 
 
 class MessageCapture(MessageObserver):

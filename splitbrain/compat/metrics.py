@@ -11,14 +11,14 @@ from operator import itemgetter
 from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.metrics import outages as current
-from splitbrain.experiments.metrics.columns import Columns
-from splitbrain.experiments.metrics.outages import OperationTimes, ServedBatches, ServedColumns, Span
-from splitbrain.experiments.metrics.sample import NoValue
-from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.metrics.staleness import curves
-from splitbrain.experiments.recording import Recording, Unsent
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics import outages as current
+from splitbrain.experiments.measure.metrics.columns import Columns
+from splitbrain.experiments.measure.metrics.outages import OperationTimes, ServedBatches, ServedColumns, Span
+from splitbrain.experiments.measure.metrics.sample import NoValue
+from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
+from splitbrain.experiments.measure.metrics.staleness import curves
+from splitbrain.experiments.measure.recording import Recording, Unsent
 
 CONFIGURATIONS = "configurations_committed"
 AT_ONCE = 4_096

@@ -7,22 +7,22 @@ from typing import Any
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.shift import PER_MILLE, percentiles_ms
 from splitbrain.experiments.compare.sides import by_point
-from splitbrain.experiments.exporters.grafana.panels import BUCKET_SERIES
-from splitbrain.experiments.exporters.grafana.promql import WINDOW
-from splitbrain.experiments.judge import Judged
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.overview.broken import all_broken
-from splitbrain.experiments.overview.claim_words import measured_text
-from splitbrain.experiments.overview.readings import WORST_OUTAGE
-from splitbrain.experiments.report import bundle, changes, side_sections, verdicts
-from splitbrain.experiments.report.charts import Key
-from splitbrain.experiments.report.comparison_page import Drawn, sides_of_group, sides_page
-from splitbrain.experiments.report.markup import Markup, h
-from splitbrain.experiments.report.page import Page, details_section
-from splitbrain.experiments.report.users_view import users_compared
-from splitbrain.experiments.store import StoredRun, Summary
-from splitbrain.experiments.store.lost import lost_runs
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.results.judge import Judged
+from splitbrain.experiments.results.overview.broken import all_broken
+from splitbrain.experiments.results.overview.claim_words import measured_text
+from splitbrain.experiments.results.overview.readings import WORST_OUTAGE
+from splitbrain.experiments.results.store import StoredRun, Summary
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.views.exporters.grafana.panels import BUCKET_SERIES
+from splitbrain.experiments.views.exporters.grafana.promql import WINDOW
+from splitbrain.experiments.views.report import bundle, changes, side_sections, verdicts
+from splitbrain.experiments.views.report.charts import Key
+from splitbrain.experiments.views.report.comparison_page import Drawn, sides_of_group, sides_page
+from splitbrain.experiments.views.report.markup import Markup, h
+from splitbrain.experiments.views.report.page import Page, details_section
+from splitbrain.experiments.views.report.users_view import users_compared
 
 BUCKETS = f"{BUCKET_SERIES}{WINDOW}"
 SHORT = {name: title_of(name) for name in (*METRICS, WORST_OUTAGE)}

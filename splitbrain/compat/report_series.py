@@ -4,13 +4,13 @@ from typing import Any
 
 import numpy as np
 
-from splitbrain.experiments.recording import Unsent
-from splitbrain.experiments.report.distribution import FUNCTIONS, POINTS
-from splitbrain.experiments.report.series import COARSE, DOTS, ENOUGH, FINE, LEAST, US, Bins, bins_for
-from splitbrain.experiments.store.source import OUTCOMES, Ints, Operations
+from splitbrain.experiments.measure.recording import Unsent
+from splitbrain.experiments.results.store.source import OUTCOMES, Ints, Operations
+from splitbrain.experiments.views.report.distribution import FUNCTIONS, POINTS
+from splitbrain.experiments.views.report.series import COARSE, DOTS, ENOUGH, FINE, LEAST, US, Bins, bins_for
 
 PERCENTILES = {"p50": (500, 1), "p99": (990, 100), "p999": (999, 1_000)}
-"""name -> (per mille, the minimum number of operations in a bin), as in `splitbrain.experiments.metrics`."""
+"""name -> (per mille, the minimum number of operations in a bin), as in `splitbrain.experiments.measure.metrics`."""
 
 
 def levels(operations: Operations, unsent: list[tuple[int, int]], end_ns: int) -> list[dict[str, Any]]:

@@ -11,14 +11,14 @@ from splitbrain.cluster.journal import Written
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.cli.replay_flight import fabric_of
+from splitbrain.experiments.cli.tools.replay_flight import fabric_of
+from splitbrain.experiments.define.spec.models import ExperimentFile
+from splitbrain.experiments.define.spec.warning_checks import Oddity, named_warnings
+from splitbrain.experiments.results.store.event_rows import EventRows
+from splitbrain.experiments.results.store.folder import StoredRun
+from splitbrain.experiments.results.store.tables import names_of
 from splitbrain.experiments.run.sweep import Row, Sweep, begin_sweep, finish_sweep
-from splitbrain.experiments.size.measured import groups_of
-from splitbrain.experiments.spec.models import ExperimentFile
-from splitbrain.experiments.spec.warning_checks import Oddity, named_warnings
-from splitbrain.experiments.store.event_rows import EventRows
-from splitbrain.experiments.store.folder import StoredRun
-from splitbrain.experiments.store.tables import names_of
+from splitbrain.experiments.tools.capacity.size.measured import groups_of
 
 AHEAD = 1
 

@@ -20,17 +20,17 @@ from splitbrain.compat.event_words import (
     election_weight,
 )
 from splitbrain.compat.message_capture import CapturedMessage, answer_to, capture_messages, votes
-from splitbrain.experiments.checkers.final_state.transfers import changes_of
-from splitbrain.experiments.checkers.old_verdicts import violation_in
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.counterexample.fault_words import fault_sentences
-from splitbrain.experiments.counterexample.focus import Focus, focus_on
-from splitbrain.experiments.counterexample.subjects import Trace, trace_of
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.checkers.final_state.transfers import changes_of
+from splitbrain.experiments.measure.checkers.old_verdicts import violation_in
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import run_in_memory
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.tools.search.counterexample.fault_words import fault_sentences
+from splitbrain.experiments.tools.search.counterexample.focus import Focus, focus_on
+from splitbrain.experiments.tools.search.counterexample.subjects import Trace, trace_of
 
 FEW, MOST = 8, 24  # lines
 READS = ("read", "get")

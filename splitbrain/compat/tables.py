@@ -4,9 +4,9 @@ from splitbrain.actors.guarantees import RETRIED_CALLS
 from splitbrain.actors.settings import MS
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import SIBLINGS, VALUES
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.checker import SIBLINGS, VALUES
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 RETURNS_NS = (30 * MS, 500 * MS)  # between two restarts of a server
 SNAPSHOT = "snapshot"

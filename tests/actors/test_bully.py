@@ -15,9 +15,9 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.restarts import RoundsForgotten, RoundsShared
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.experiments.checkers.internal.election_safety import election_safety
-from splitbrain.experiments.recording.leadership import beliefs, overlap_ns
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.checkers.internal.election_safety import election_safety
+from splitbrain.experiments.measure.recording.leadership import beliefs, overlap_ns
+from splitbrain.experiments.measure.workloads.register import Register
 
 CLIENT = 9
 

@@ -11,7 +11,7 @@ from splitbrain.actors.history import CallEnded
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 SETTINGS = {"raft": RAFT}
 

@@ -17,7 +17,7 @@ from splitbrain.actors.request import Redirect, Reply, Request, WrongIncarnation
 from splitbrain.actors.routing import Routing
 from splitbrain.actors.settings import MS
 from splitbrain.actors.workload import Retry
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 TIMEOUT_NS = 80 * MS  # within the pause that follows a refused retry, so that few events lead to each error
 REFUSED = ConnectionRefused(0, 1)

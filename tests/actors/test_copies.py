@@ -15,7 +15,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.engines import IgnoresIncarnations, RunsEveryCopy
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.models.codec import Codec
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 

@@ -13,7 +13,7 @@ from splitbrain.actors.history import Abandoned, Invoke
 from splitbrain.actors.load import Load
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Phase
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 END_MS = 1000
 

@@ -24,12 +24,12 @@ from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.counterexample.step_capture import execution_of
-from splitbrain.experiments.counterexample.step_words import StepWords
-from splitbrain.experiments.counterexample.story_subject import Subject
+from splitbrain.experiments.measure.workloads.register import Register
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.tools.search.counterexample.step_capture import execution_of
+from splitbrain.experiments.tools.search.counterexample.step_words import StepWords
+from splitbrain.experiments.tools.search.counterexample.story_subject import Subject
 
 SERVERS, CLIENT = (0, 1, 2), 3
 NEAREST = Routing(choose="nearest")

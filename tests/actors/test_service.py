@@ -14,7 +14,7 @@ from splitbrain.actors.history import CallBegan, CallEnded, Return
 from splitbrain.actors.request import Command, Request
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.journal import Entry
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 
 class Ledger(Service):

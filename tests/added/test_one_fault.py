@@ -25,7 +25,7 @@ class BlackHole(LinkFault, frozen=True):
 FAULTS["black_hole"] = BlackHole
 
 from splitbrain import main
-from splitbrain.experiments.hunt.fault_choices import drawn_faults
+from splitbrain.experiments.tools.search.hunt.fault_choices import drawn_faults
 
 assert "black_hole" in drawn_faults()
 main()

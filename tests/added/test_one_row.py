@@ -13,12 +13,12 @@ from support.command import splitbrain as called
 
 import splitbrain
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 FILE: dict[str, Any] = {
     "name": "added",

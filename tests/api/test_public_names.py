@@ -10,8 +10,8 @@ import pytest
 from support.command import splitbrain as command
 
 import splitbrain
-from splitbrain.experiments.plan.declared_values import imported
-from splitbrain.experiments.reference.api import MODULES, public_definitions
+from splitbrain.experiments.define.plan.declared_values import imported
+from splitbrain.experiments.views.reference.api import MODULES, public_definitions
 
 ROOT = Path(__file__).parents[2]
 PACKAGES = "actors|chaos|cluster|experiments"

@@ -10,9 +10,9 @@ from hypothesis import HealthCheck, find, given, settings
 import splitbrain
 from splitbrain import strategies
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.hunt.fault_choices import AMOUNTS, fault_choices
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.trial import try_document
+from splitbrain.experiments.tools.search.hunt.fault_choices import AMOUNTS, fault_choices
 
 PAY = Path(__file__).parents[1] / "simulation" / "payments" / "pay.yaml"
 RAFT = {

@@ -23,11 +23,11 @@ from splitbrain.chaos.faults.remove_node import RemoveNode
 from splitbrain.chaos.faults.surge import Surge
 from splitbrain.cluster.journal import CommandGiven, FaultHealed, FaultInjected, FaultSkipped, MessageRefused
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.plan.timeline import waiting
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec.load import load_spec
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.define.plan.timeline import waiting
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.load import load_spec
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.measure.workloads.append import Append
 
 Line = tuple[int, str, dict[str, Any], int | None]
 

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec import InvalidFile
 
 COMMANDS: list[Any] = [
     {"remove_node": {"nodes": "db2"}},

@@ -7,12 +7,12 @@ import yaml
 from support.command import splitbrain, write
 
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.counterexample.resolve import explicit_document
-from splitbrain.experiments.plan import decode, encode
-from splitbrain.experiments.plan.timeline import bars
+from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan.timeline import bars
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
 
 RANDOM = "random: {between: 1s, heal: 200ms}"
 FIRST = "{name: a, at: 1s, for: 1s, pause: random 2}"

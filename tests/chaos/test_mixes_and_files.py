@@ -13,11 +13,11 @@ from splitbrain.chaos.schedule import keyed
 from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.journal import FaultInjected, FaultSkipped
 from splitbrain.cluster.user_class import NoSuchClass
-from splitbrain.experiments.plan import timeline
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording.fault_hits import hits
+from splitbrain.experiments.define.plan import timeline
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, load_spec, mixes
+from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec import InvalidFile, load_spec, mixes
 
 HEAD = """
 name: mixed
@@ -188,7 +188,7 @@ def test_mistakes_in_a_schedule_are_told_with_a_remedy(tmp_path, chaos):
 
 def test_a_planned_schedule_gives_the_same_steps_back(tmp_path):
     """The plan in a run's folder repeats the run."""
-    from splitbrain.experiments import plan as plans
+    from splitbrain.experiments.define import plan as plans
 
     plan = plan_of(tmp_path, "chaos: everything")
     assert keyed(plans.decode(plans.encode(plan)).chaos) == keyed(plan.chaos)

@@ -13,8 +13,8 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.spec.load import load_spec
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.load import load_spec
+from splitbrain.experiments.define.spec.problem import InvalidFile
 
 THREE_VOTE = msgspec.structs.replace(RAFT, voters=3)
 

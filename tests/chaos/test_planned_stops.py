@@ -8,14 +8,14 @@ from support.stores.spied import MS, Spied
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.node import Actor
 from splitbrain.cluster.journal import NodeDrained, NodeDraining, NodeReady, NodeStarted, NodeStopped
-from splitbrain.experiments.counterexample.resolve import explicit_document
-from splitbrain.experiments.counterexample.step_capture import execution_of
-from splitbrain.experiments.counterexample.step_words import StepWords
-from splitbrain.experiments.counterexample.story_subject import Subject
-from splitbrain.experiments.overview.fault_words import fault_title
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.run.drain_remarks import drain_remarks
 from splitbrain.experiments.run.trial import plan_of, try_document
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
+from splitbrain.experiments.tools.search.counterexample.step_capture import execution_of
+from splitbrain.experiments.tools.search.counterexample.step_words import StepWords
+from splitbrain.experiments.tools.search.counterexample.story_subject import Subject
 
 OWN = '''
 from splitbrain.nodes import Actor, Reply, Request, Service

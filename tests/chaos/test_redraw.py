@@ -3,15 +3,15 @@
 import msgspec
 import pytest
 
-from splitbrain.experiments.counterexample.resolve import explicit_document
-from splitbrain.experiments.counterexample.why import without
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.timeline import bars
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.timeline import bars
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.define.spec.idle_steps import idle_steps
+from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.spec.idle_steps import idle_steps
-from splitbrain.experiments.spec.models import file_model
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
+from splitbrain.experiments.tools.search.counterexample.why import without
 
 LENGTHS = {"crash": "20ms", "pause": "30ms", "kill": "40ms"}
 CHOICE = {"one_of": [{fault: {"nodes": "random"}, "for": length} for fault, length in LENGTHS.items()]}

@@ -9,9 +9,9 @@ import pytest
 from support.requirements import skip_without
 from support.waiting import until
 
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec import load_spec
 
 FILE = """
 name: everything

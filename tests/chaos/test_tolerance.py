@@ -8,15 +8,15 @@ from support.command import splitbrain
 
 from splitbrain.chaos.effects import effects_of
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.debugger.play_plan import beyond_models
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.hunt.order_space import fault_model, limit_note, why_no_orders
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.models import file_model
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.debug.debugger.play_plan import beyond_models
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.hunt.order_space import fault_model, limit_note, why_no_orders
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 OWN = """\
 from typing import Literal

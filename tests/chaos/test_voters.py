@@ -5,10 +5,10 @@ from random import Random
 import pytest
 import yaml
 
+from splitbrain.experiments.define.spec.idle_steps import idle_steps
+from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec.idle_steps import idle_steps
-from splitbrain.experiments.spec.models import file_model
 
 
 def document(steps, nodes=3, system="raft", **keys):

@@ -5,11 +5,11 @@ import pytest
 from splitbrain.actors.history import Invoke
 from splitbrain.actors.protocols.raft.messages import Committed
 from splitbrain.chaos.controller import Controller, Step
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.target import drawn_for
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of_drawn, run_in_memory
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.target import drawn_for
 
 KNOWN = (Committed, Invoke)
 

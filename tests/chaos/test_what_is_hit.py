@@ -17,9 +17,9 @@ from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.experiments.define.spec.setting_text import units
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.setting_text import units
 
 SERVERS, CLIENT = set(range(7)), 7
 US, EU, ASIA = REGIONS = {0, 1, 2}, {3, 4}, {5, 6}

@@ -12,17 +12,17 @@ from splitbrain.chaos.effects import links_hit, servers_hit
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.region_outage import RegionOutage
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.counterexample.fault_words import beginning
-from splitbrain.experiments.counterexample.nearest import neighbours
-from splitbrain.experiments.counterexample.resolve import explicit_document
-from splitbrain.experiments.counterexample.shrink.schedule import ending_at
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.plan.timeline import bars
+from splitbrain.experiments.define.plan.timeline import bars
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.tools.search.counterexample.fault_words import beginning
+from splitbrain.experiments.tools.search.counterexample.nearest import neighbours
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
+from splitbrain.experiments.tools.search.counterexample.shrink.schedule import ending_at
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 REGIONS = {"regions": {"us-east-1": 3, "us-east-2": 2}}
 NEW_FORMS = """

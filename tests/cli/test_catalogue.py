@@ -9,7 +9,7 @@ import pytest
 from support.command import SMALL, splitbrain, write
 from support.real_servers import starts_real_servers
 
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "tests/support/plans/catalogue_digests.py"

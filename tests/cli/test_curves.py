@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.experiments.cli.curves import WIDTH, curves, lines
+from splitbrain.experiments.views.terminal.curves import WIDTH, curves, lines
 
 FIGURES = {
     f"nodes-{count}": {"throughput_ops_s": 900 / count, "latency_p50_ms": 2.0 * count} for count in (15, 1, 3, 9)

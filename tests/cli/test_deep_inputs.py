@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from support.command import Said, refused, splitbrain, write
 
-from splitbrain.experiments.decoding import is_deeper
-from splitbrain.experiments.store.checksums import CHECKSUMS
+from splitbrain.experiments.results.store.checksums import CHECKSUMS
+from splitbrain.experiments.text.decoding import is_deeper
 
 EVENT = '{"type": "invoke", "process": 0, "f": "write", "value": 1}\n'
 HISTORIES = {

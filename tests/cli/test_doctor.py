@@ -35,7 +35,7 @@ def test_it_checks_everything_and_a_lack_is_no_error(tmp_path):
 
 @pytest.fixture(autouse=True)
 def _no_ray_in_this_process(monkeypatch):
-    monkeypatch.setitem(sys.modules, "splitbrain.cluster.live.startup.cluster_start", None)
+    monkeypatch.setitem(sys.modules, "splitbrain.cluster.ray_fabric.startup.cluster_start", None)
 
 
 def test_a_ray_that_cannot_be_imported_is_reported():

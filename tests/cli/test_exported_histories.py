@@ -7,8 +7,8 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.formats.writing import edn, edn_lines
-from splitbrain.experiments.store import create, find_run
+from splitbrain.experiments.measure.formats.writing import edn, edn_lines
+from splitbrain.experiments.results.store import create, find_run
 
 
 @pytest.fixture(scope="module")

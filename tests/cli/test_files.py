@@ -8,8 +8,8 @@ import msgspec
 import pytest
 from support.command import SMALL, TWO, refused, splitbrain, write
 
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.document import parse
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.document import parse
 
 
 @cache

@@ -3,7 +3,7 @@
 import pytest
 from support.command import TWO, splitbrain, write
 
-from splitbrain.experiments.workloads import register
+from splitbrain.experiments.measure.workloads import register
 
 REGIONS = """\
 name: regions

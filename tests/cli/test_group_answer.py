@@ -7,8 +7,8 @@ import pytest
 from support.command import TWO, splitbrain, write
 from support.stores.made_store import make_run
 
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.store.index import SUMMARY
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store.index import SUMMARY
 
 FIGURES = dict.fromkeys(("availability", "downtime_ms"), 0.5)
 FIGURES |= dict.fromkeys(("longest_outage_ms", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms"), 12345.6)

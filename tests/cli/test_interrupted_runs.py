@@ -9,9 +9,9 @@ import pytest
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.chaos.controller import Controller
-from splitbrain.experiments.harms.table import table_by_fault
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.store import runs
 
 NEVER_OK = SMALL.replace("availability >= 1%", "availability < 1%").replace("50/s", "5/s")
 

@@ -15,7 +15,7 @@ from support.requirements import require
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.available_cores import cores
-from splitbrain.experiments.store import StoredRun, runs
+from splitbrain.experiments.results.store import StoredRun, runs
 
 
 @pytest.fixture

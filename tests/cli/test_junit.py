@@ -4,9 +4,9 @@ from xml.etree import ElementTree
 
 from support.command import SMALL, refused, splitbrain, write
 
-from splitbrain.experiments.cli.junit import xml_of
-from splitbrain.experiments.cli.output import Case
-from splitbrain.experiments.printable import printable
+from splitbrain.experiments.text.printable import printable
+from splitbrain.experiments.views.terminal.junit import xml_of
+from splitbrain.experiments.views.terminal.output import Case
 
 
 def junit(folder, *args):

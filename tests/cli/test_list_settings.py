@@ -12,10 +12,10 @@ from msgspec.structs import replace
 from support.command import refused, splitbrain
 from support.stores.made_store import PLAIN, make_run
 
-from splitbrain.experiments.plan import PartPlan
-from splitbrain.experiments.store import index, listed_plans
-from splitbrain.experiments.store.filters import RunFilter, filtered
-from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.define.plan import PartPlan
+from splitbrain.experiments.results.store import index, listed_plans
+from splitbrain.experiments.results.store.filters import RunFilter, filtered
+from splitbrain.experiments.results.store.index import entries
 
 MS = 1_000_000
 SIGNS = {

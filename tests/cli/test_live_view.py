@@ -26,7 +26,7 @@ from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_view import BARS, PLAIN_BARS, LiveView, sparkline
 from splitbrain.experiments.cli.progress import ProgressDisplay, TimeLeft, has_screen, line_of
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.watched_director import ClusterSnapshot, FaultView, NodeView, WatchedDirector
 

@@ -8,14 +8,14 @@ from support.command import has_words, splitbrain, write
 from support.stores import made_harms
 
 from splitbrain.experiments.cli import cli
-from splitbrain.experiments.harms.alike_places import joined_places
-from splitbrain.experiments.harms.lines import STEPS, fitted_lines
-from splitbrain.experiments.harms.row_strips import row_strips
-from splitbrain.experiments.harms.statements import Statement
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.store import find_runs
-from splitbrain.experiments.survival.builder import survival_of
-from splitbrain.experiments.survival.harm_table import harm_table
+from splitbrain.experiments.results.harms.alike_places import joined_places
+from splitbrain.experiments.results.harms.lines import STEPS, fitted_lines
+from splitbrain.experiments.results.harms.row_strips import row_strips
+from splitbrain.experiments.results.harms.statements import Statement
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.survival.builder import survival_of
+from splitbrain.experiments.results.survival.harm_table import harm_table
 
 LENGTHS_MS = {f"stop{number}": 400 + 100 * (number * 5 % 12) for number in range(12)}
 FILE = """

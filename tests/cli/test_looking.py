@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from support.command import refused, splitbrain
 
-from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.views.reference import glossary
 
 
 class TestLooking:

@@ -7,9 +7,9 @@ import pytest
 from support.command import TWO, splitbrain
 
 from splitbrain.cluster.failures import FabricError
+from splitbrain.experiments.results.store import StoreError, runs
 from splitbrain.experiments.run import batch, runner
-from splitbrain.experiments.store import StoreError, runs
-from splitbrain.experiments.tip import probes
+from splitbrain.experiments.tools.capacity.tip import probes
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import pytest
 from support.command import splitbrain
 from support.file_limit import files_of_at_most
 
-from splitbrain.experiments.teaching import evidence
+from splitbrain.experiments.tools.learn.teaching import evidence
 
 SEARCHES_PAGE = Path(__file__).parents[2] / "docs/reference/searches.md"
 RAFT = "{raft: {mutant: wrong.py:AnswersTooSoon}}"

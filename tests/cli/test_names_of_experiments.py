@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
+from splitbrain.experiments.define.spec.catalogue import CATALOG, experiment_file
 
 
 def test_a_name_means_a_file_here_before_one_that_comes_along(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

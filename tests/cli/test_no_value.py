@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from support.command import splitbrain, write
 
-from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.metrics.sample import NoValue
+from splitbrain.experiments.measure.metrics import METRICS, Sample
+from splitbrain.experiments.measure.metrics.sample import NoValue
 
 REASON = "the crash hit a client"
 FILE = """

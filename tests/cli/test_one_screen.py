@@ -12,22 +12,22 @@ from msgspec.structs import replace
 from support.command import SMALL, has_words, splitbrain, write
 
 from splitbrain.experiments.cli import cli
-from splitbrain.experiments.cli.group_answer import judged_together
-from splitbrain.experiments.cli.plain_console import PlainConsole
 from splitbrain.experiments.cli.run import answer
-from splitbrain.experiments.cli.screen import print_screen
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.designs import compare_designs
-from splitbrain.experiments.harms.evidence import Evidence, RequestRows
-from splitbrain.experiments.harms.evidence_file import read_evidence, write_evidence
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.overview.results import overview
-from splitbrain.experiments.overview.strips import strips_of
-from splitbrain.experiments.recording.span import Span
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence import Evidence, RequestRows
+from splitbrain.experiments.results.harms.evidence_file import read_evidence, write_evidence
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.overview.results import overview
+from splitbrain.experiments.results.overview.strips import strips_of
+from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.store.harms import Harm, Impact
+from splitbrain.experiments.results.store.timeline import FaultSteps, LeaderSteps, UserGroup
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.store import find_runs
-from splitbrain.experiments.store.harms import Harm, Impact
-from splitbrain.experiments.store.timeline import FaultSteps, LeaderSteps, UserGroup
+from splitbrain.experiments.views.terminal.group_answer import judged_together
+from splitbrain.experiments.views.terminal.plain_console import PlainConsole
+from splitbrain.experiments.views.terminal.screen import print_screen
 
 UP = "·" * 50
 DIP = "·" * 10 + "█" * 10 + "·" * 30

@@ -5,8 +5,8 @@ import re
 import pytest
 from support.command import splitbrain
 
-from splitbrain.experiments import expect
-from splitbrain.experiments.spec.load import load_spec
+from splitbrain.experiments.define.spec.load import load_spec
+from splitbrain.experiments.measure import expect
 
 FILE = """
 name: phases

@@ -8,7 +8,7 @@ from support.command import SMALL, TWO, refused, splitbrain, write
 from support.outside.grafana_fake import TOKEN, FakeGrafana, serving
 
 from splitbrain.benchmarks import sim_scale
-from splitbrain.experiments.store import runs
+from splitbrain.experiments.results.store import runs
 
 SURGE = """\
 name: surge

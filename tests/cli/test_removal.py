@@ -12,8 +12,8 @@ import pytest
 from support.command import refused, splitbrain
 from support.stores.made_store import made_store
 
-from splitbrain.experiments.store.index import LOCK
-from splitbrain.experiments.store.removal import ABANDONED_NS
+from splitbrain.experiments.results.store.index import LOCK
+from splitbrain.experiments.results.store.removal import ABANDONED_NS
 
 
 @pytest.fixture
@@ -84,7 +84,7 @@ class TestGc:
     ) -> None:
         folder = next(store.glob("*00000006"))
         with (folder / LOCK).open("w") as lock:
-            monkeypatch.setattr("splitbrain.experiments.store.index.locked", lambda _: False)
+            monkeypatch.setattr("splitbrain.experiments.results.store.index.locked", lambda _: False)
             fcntl.flock(lock, fcntl.LOCK_EX)
             said = splitbrain("gc", "--yes", "--json", store=store)
         assert (said.code, 6 in left(store)) == (1, True)

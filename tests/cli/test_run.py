@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from support.command import SMALL, TWO, refused, splitbrain, write
 
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.plan import decode
-from splitbrain.experiments.spec.document import parse
+from splitbrain.experiments.define.plan import decode
+from splitbrain.experiments.define.spec.document import parse
+from splitbrain.experiments.measure.metrics import METRICS
 
 RUN_KEYS = [
     "run", "dir", "experiment", "variant", "fabric", "seed", "params", "digest", "verdicts", "expect", "metrics",

@@ -2,7 +2,7 @@
 
 from rich.console import Console
 
-from splitbrain.experiments.cli.run_view import print_staleness
+from splitbrain.experiments.views.terminal.run_view import print_staleness
 
 
 def lines_of(view, variants):

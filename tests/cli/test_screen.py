@@ -66,7 +66,7 @@ def earlier_runs(tmp_path_factory):
 @pytest.mark.smoke
 def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path, earlier_runs, monkeypatch):
     if command == "ui":  # it would serve until Ctrl-C
-        monkeypatch.setattr("splitbrain.experiments.cli.ui._serve", lambda *_, **__: None)
+        monkeypatch.setattr("splitbrain.experiments.cli.tools.ui._serve", lambda *_, **__: None)
     examples = re.findall(r"^ +splitbrain (.*?)(?: > \S+|  .*)?$", splitbrain(command, "--help").out, re.MULTILINE)
     assert examples
     if command in ("list", "sql") or any("@last" in example for example in examples):

@@ -10,9 +10,9 @@ import pytest
 from msgspec import structs
 from support.command import splitbrain, write
 
-from splitbrain.experiments.exporters.grafana.panels import panels_of
-from splitbrain.experiments.report.services import section
-from splitbrain.experiments.store import find_run
+from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.views.exporters.grafana.panels import panels_of
+from splitbrain.experiments.views.report.services import section
 
 SHOP = """\
 name: shop

@@ -8,13 +8,13 @@ import pytest
 from support.stores.made_store import make_run
 
 from splitbrain.benchmarks.run import SMALL
-from splitbrain.experiments.store.harms import VERSION, Impact
-from splitbrain.experiments.store.summary import Effects
-from splitbrain.experiments.store.timeline import UserTimeline
+from splitbrain.experiments.results.store.harms import VERSION, Impact
+from splitbrain.experiments.results.store.summary import Effects
+from splitbrain.experiments.results.store.timeline import UserTimeline
 
-READS_FILES = ("splitbrain.experiments.spec.models",)
-JUDGES = ("numpy", "splitbrain.experiments.checkers.table")
-RUNS = ("ray", "zmq", "splitbrain.cluster.sim.loop", "splitbrain.cluster.live")
+READS_FILES = ("splitbrain.experiments.define.spec.models",)
+JUDGES = ("numpy", "splitbrain.experiments.measure.checkers.table")
+RUNS = ("ray", "zmq", "splitbrain.cluster.sim.loop", "splitbrain.cluster.ray_fabric")
 SYSTEMS = ("splitbrain.actors.protocols.raft.raft", "splitbrain.actors.protocols.dynamo.dynamo")
 SPEAKS = """
 import atexit, sys
@@ -57,24 +57,24 @@ UNUSED_BY_A_PLAIN_RUN = (
     "splitbrain.actors.protocols.dynamo",
     "splitbrain.actors.real.server",
     "splitbrain.actors.services.transactions.client",
-    "splitbrain.cluster.live",
+    "splitbrain.cluster.ray_fabric",
     "splitbrain.cluster.models.tcp",
     "splitbrain.cluster.processes",
     "splitbrain.cluster.sim.checked_loop",
     "splitbrain.cluster.sim.crash_points",
     "splitbrain.cluster.sim.order",
     "splitbrain.cluster.sim.trace",
-    "splitbrain.experiments.checkers.final_state.siblings",
-    "splitbrain.experiments.checkers.history.sessions",
-    "splitbrain.experiments.checkers.linearizable.long",
-    "splitbrain.experiments.exporters",
-    "splitbrain.experiments.harms.measure",
-    "splitbrain.experiments.harms.silences",
-    "splitbrain.experiments.hunt",
-    "splitbrain.experiments.recording.old_facts",
+    "splitbrain.experiments.measure.checkers.final_state.siblings",
+    "splitbrain.experiments.measure.checkers.history.sessions",
+    "splitbrain.experiments.measure.checkers.linearizable.long",
+    "splitbrain.experiments.views.exporters",
+    "splitbrain.experiments.results.harms.measure",
+    "splitbrain.experiments.results.harms.silences",
+    "splitbrain.experiments.tools.search.hunt",
+    "splitbrain.experiments.measure.recording.old_facts",
     "splitbrain.experiments.run.plan_checks",
-    "splitbrain.experiments.spec.earlier_workloads",
-    "splitbrain.experiments.store.verified",
+    "splitbrain.experiments.define.spec.earlier_workloads",
+    "splitbrain.experiments.results.store.verified",
 )
 MOST_MODULES = 507  # each costs about a thousandth of the run
 

@@ -8,9 +8,9 @@ import yaml
 from support.command import TWO, refused, splitbrain, write
 
 from splitbrain.experiments.cli import COMMANDS
-from splitbrain.experiments.cli.replay_difference import difference
-from splitbrain.experiments.defaults import CURRENT
-from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments
+from splitbrain.experiments.cli.tools.replay_difference import difference
+from splitbrain.experiments.define.defaults import CURRENT
+from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
 
 COUNTER = """\
 from splitbrain.nodes import MS, Actor, Request

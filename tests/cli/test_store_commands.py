@@ -9,8 +9,8 @@ import pytest
 from support.command import Said, refused, splitbrain, write
 from support.stores.made_store import made_store, make_run
 
-from splitbrain.experiments.plan import PartPlan
-from splitbrain.experiments.store.views import EXAMPLES, VIEWS
+from splitbrain.experiments.define.plan import PartPlan
+from splitbrain.experiments.results.store.views import EXAMPLES, VIEWS
 
 HOUR_NS = 3600 * 10**9
 

@@ -6,7 +6,7 @@ import duckdb
 import pytest
 from support.command import SMALL, splitbrain, write
 
-from splitbrain.experiments.store import runs
+from splitbrain.experiments.results.store import runs
 
 QUICK = SMALL.replace("3s", "2s")
 NUMBERS = ",".join(map(str, range(3, 1003)))

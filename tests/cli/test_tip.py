@@ -12,7 +12,7 @@ from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.run import batch as batches
-from splitbrain.experiments.tip import confirm
+from splitbrain.experiments.tools.capacity.tip import confirm
 
 QUEUE = """\
 name: queue

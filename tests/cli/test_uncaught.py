@@ -6,8 +6,8 @@ import pytest
 from support.command import splitbrain, write
 from support.histories.long import lengthened
 
-from splitbrain.experiments.recording.error_replies import Uncaught, errors_replied, uncaught
-from splitbrain.experiments.store import find_run, load_recording
+from splitbrain.experiments.measure.recording.error_replies import Uncaught, errors_replied, uncaught
+from splitbrain.experiments.results.store import find_run, load_recording
 
 CODE = """
 from splitbrain.actors.service import Refused, Service

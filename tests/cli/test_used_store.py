@@ -18,7 +18,7 @@ from support.command import splitbrain
 from support.interrupted import as_if_never_run
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.tip.probes import Probes
+from splitbrain.experiments.tools.capacity.tip.probes import Probes
 
 EXPERIMENT = """\
 name: edited

@@ -15,19 +15,19 @@ from support.releases import RELEASED
 
 from splitbrain.actors.alternatives import HALF, Concern
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.advice.changes import SettingChange, all_changes, declared
-from splitbrain.experiments.advice.design import design_in
-from splitbrain.experiments.advice.safety import objections
-from splitbrain.experiments.debugger.document import document_of
-from splitbrain.experiments.debugger.target import opened_target
-from splitbrain.experiments.harms.result import whole
-from splitbrain.experiments.harms.runs import against_calm
-from splitbrain.experiments.harms.statements import statements_of
+from splitbrain.experiments.define.spec.parts import own_settings, settings_within
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.results.harms.result import whole
+from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.store import find_group, find_run
+from splitbrain.experiments.results.store.harms import CauseKind, Harm, Impact, Kind
 from splitbrain.experiments.run.request import Changes, load_changed
-from splitbrain.experiments.spec.parts import own_settings, settings_within
-from splitbrain.experiments.spec.setting_text import duration_text
-from splitbrain.experiments.store import find_group, find_run
-from splitbrain.experiments.store.harms import CauseKind, Harm, Impact, Kind
+from splitbrain.experiments.tools.debug.advice.changes import SettingChange, all_changes, declared
+from splitbrain.experiments.tools.debug.advice.design import design_in
+from splitbrain.experiments.tools.debug.advice.safety import objections
+from splitbrain.experiments.tools.debug.debugger.document import document_of
+from splitbrain.experiments.tools.debug.debugger.target import opened_target
 
 TABLE = """\
 name: timers
@@ -93,7 +93,7 @@ def test_the_pasted_line_gives_the_same_fault_and_the_promised_harm_and_leaves_o
 
 def test_a_change_that_answers_more_but_loses_more_writes_gets_no_line_to_paste(tmp_path, monkeypatch):
     lower_quorums = SettingChange({"system.dynamo.r": "1", "system.dynamo.w": "1"})
-    monkeypatch.setattr("splitbrain.experiments.advice.trials.changes_for", lambda *_: [lower_quorums])
+    monkeypatch.setattr("splitbrain.experiments.tools.debug.advice.trials.changes_for", lambda *_: [lower_quorums])
     answer = splitbrain("why", written(tmp_path, LAST_WRITE_WINS), "--json", "--jobs", 1, store=tmp_path).document
     (weaker,) = answer["changes"]
     assert "failed" in weaker["better_in"]
@@ -124,7 +124,7 @@ def test_the_diagnosis_is_printed_before_any_change_is_tried_and_a_flag_stops_th
     def interrupt(*_):
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("splitbrain.experiments.cli.why_advice.advice_for", interrupt)
+    monkeypatch.setattr("splitbrain.experiments.cli.tools.why_advice.advice_for", interrupt)
     path = written(tmp_path, PLAIN)
     interrupted, skipped = (splitbrain("why", path, *flags, store=tmp_path) for flags in ([], ["--no-changes"]))
     assert (interrupted.code, skipped.code) == (130, 0)

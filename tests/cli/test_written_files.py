@@ -11,7 +11,7 @@ from support.command import SMALL, refused, splitbrain, write
 from support.file_limit import files_of_at_most
 
 from splitbrain.cluster.whole_files import DRAFTS
-from splitbrain.experiments.store import query
+from splitbrain.experiments.results.store import query
 
 STALE_READ = "client,f,value,call,return\n1,write,1,1,2\n1,write,2,3,4\n2,read,1,5,6\n"
 COMMANDS = [

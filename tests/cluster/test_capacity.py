@@ -25,7 +25,7 @@ from splitbrain.cluster.models.cpu import CpuModel, size_bytes
 from splitbrain.cluster.models.nic import NicModel
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 # open: Poisson arrivals at one server
 

@@ -13,7 +13,7 @@ from splitbrain.actors.client import Reply
 from splitbrain.actors.state.phi import Arrivals
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.checked_values import CheckingNode, with_checked_values
-from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.define.spec import InvalidFile
 
 SYSTEM = """\
 from typing import Any, NamedTuple

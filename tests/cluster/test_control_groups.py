@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.cluster import available_cores, free_memory
 from splitbrain.cluster.control_groups import cores_allowed, memory_left_bytes
-from splitbrain.experiments.checkers import available_memory
+from splitbrain.experiments.measure.checkers import available_memory
 
 GB = 1_000_000_000
 

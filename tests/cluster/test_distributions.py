@@ -17,13 +17,13 @@ from splitbrain.cluster.models.link_rule import LinkRule
 from splitbrain.cluster.models.portable_math import exp, ln, normal_score
 from splitbrain.cluster.sim.checked_loop import PlainLoop
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.hunt.fault_limits import clamped
-from splitbrain.experiments.hunt.strength import drawn
-from splitbrain.experiments.plan.parameters import parameters_of
+from splitbrain.experiments.define.plan.parameters import parameters_of
+from splitbrain.experiments.define.spec.distributions import random_duration_ns
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.setting_text import random_duration_text
 from splitbrain.experiments.run.in_memory import InMemoryRun
-from splitbrain.experiments.spec.distributions import random_duration_ns
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.spec.setting_text import random_duration_text
+from splitbrain.experiments.tools.search.hunt.fault_limits import clamped
+from splitbrain.experiments.tools.search.hunt.strength import drawn
 
 TAIL = "{p50: 2ms, p99: 40ms}"
 PARETO = "{distribution: pareto, min: 1ms, alpha: 1.5}"

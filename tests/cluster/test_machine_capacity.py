@@ -17,11 +17,11 @@ from splitbrain.cluster.models.capacity import (
     read_capacity,
     write_capacity,
 )
-from splitbrain.experiments.cli.calibrate import calibrate
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.cli.tools.calibrate import calibrate
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.spec.problem import InvalidFile
 
 TIME_NS = st.integers(min_value=0, max_value=10**9)
 COST = st.builds(Cost, TIME_NS, st.floats(min_value=0, max_value=1000))

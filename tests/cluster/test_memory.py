@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.fabric import Progress
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.run.runner import run_plan
 
 SYSTEMS: dict[str, dict[str, Any]] = {

@@ -5,7 +5,7 @@ from typing import ClassVar
 import pytest
 from support.orders import assert_same_as_file, run_as_file, subject_of, walk
 
-from splitbrain.experiments.orders.counterexample import ordered
+from splitbrain.experiments.tools.search.orders.counterexample import ordered
 from splitbrain.nodes import MS, Actor, Message, Request
 
 

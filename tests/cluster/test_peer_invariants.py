@@ -10,7 +10,7 @@ from splitbrain.chaos.faults.crash import Crash
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.sim.checked_loop import CheckedLoop
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 
 
 class TakesLock(Actor):

@@ -11,7 +11,6 @@ import pytest
 from support.fabrics.shop_project import write_files
 
 import splitbrain
-from splitbrain.cluster.live.payload import Sent, pack
 from splitbrain.cluster.processes.sent_folders import (
     MOST_BYTES,
     UserFiles,
@@ -19,8 +18,9 @@ from splitbrain.cluster.processes.sent_folders import (
     extract,
     is_here,
 )
+from splitbrain.cluster.ray_fabric.payload import Sent, pack
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.plan.user_files import user_files
+from splitbrain.experiments.define.plan.user_files import user_files
 from splitbrain.experiments.run.batch import RunTask, run_task
 from splitbrain.installed_package import choose_package, sources_hash
 
@@ -102,7 +102,7 @@ def test_a_machine_needs_a_copy_unless_it_has_the_same_files(tmp_path):
 
 WORKER = """
 import pickle, sys, ray
-from splitbrain.cluster.live.tasks import carry_out
+from splitbrain.cluster.ray_fabric.tasks import carry_out
 parcel, archive = pickle.load(sys.stdin.buffer)
 ray.get = lambda _: archive
 print(carry_out(parcel).finished.summary.digest)

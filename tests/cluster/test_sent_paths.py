@@ -14,7 +14,7 @@ from support.requirements import skip_without
 
 from splitbrain.cluster.processes.sent_folders import MOST_BYTES, UserFiles, archive_of
 from splitbrain.cluster.store_folders import is_store
-from splitbrain.experiments.plan.user_files import user_files
+from splitbrain.experiments.define.plan.user_files import user_files
 
 RUN = "20260101-120000-shop-0123abcd/plan.json"
 FOLDERS, FILES = ("a", "b", "runs"), ("c", "a.pem", "é b", "#c", "!c")
@@ -46,7 +46,7 @@ def random_tree(rng: random.Random) -> dict[str, str]:
 @pytest.fixture
 def project(tmp_path, monkeypatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("splitbrain.experiments.plan.user_files.experiment_folders", {tmp_path})
+    monkeypatch.setattr("splitbrain.experiments.define.plan.user_files.experiment_folders", {tmp_path})
     return tmp_path
 
 

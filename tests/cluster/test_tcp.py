@@ -20,7 +20,7 @@ from splitbrain.cluster.models.capacity import Cost, MachineModel
 from splitbrain.cluster.models.nic import NicModel
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.sim.pending import pending_of
-from splitbrain.experiments.exporters.causes import Causes
+from splitbrain.experiments.views.exporters.causes import Causes
 
 CUT = LinkRule(sources=(0, 1), targets=(0, 1), drop=True)
 ONE_WAY = replace(CUT, sources=(0,))

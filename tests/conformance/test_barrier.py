@@ -21,7 +21,7 @@ from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
-from splitbrain.experiments.recording import Recording, record
+from splitbrain.experiments.measure.recording import Recording, record
 
 
 def crash(*whom: str) -> dict[str, list[str]]:

@@ -11,8 +11,8 @@ from splitbrain.actors.services.rows import RowsService
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults.crash import Crash
-from splitbrain.experiments.checkers.final_state.transfers import transfers_kept, transfers_whole
-from splitbrain.experiments.recording import of_kinds, record
+from splitbrain.experiments.measure.checkers.final_state.transfers import transfers_kept, transfers_whole
+from splitbrain.experiments.measure.recording import of_kinds, record
 
 
 @pytest.mark.parametrize("coordinator", [TwoPhaseCommit, Saga], ids=lambda kind: kind.__name__)

@@ -11,9 +11,9 @@ from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.workloads.siblings import Siblings
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 
 JUDGES = tuple(name for name in STRICT_PROMISES if name not in ("membership", "replicas-agree"))
 

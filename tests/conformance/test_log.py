@@ -19,11 +19,11 @@ from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults.kill import Kill
 from splitbrain.chaos.faults.rolling_restart import RollingRestart
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.experiments.checkers.final_state.delivered import effects_in
-from splitbrain.experiments.checkers.messages.log import messages
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.recording.services import by_service
-from splitbrain.experiments.workloads.messages import Messages
+from splitbrain.experiments.measure.checkers.final_state.delivered import effects_in
+from splitbrain.experiments.measure.checkers.messages.log import messages
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.recording.services import by_service
+from splitbrain.experiments.measure.workloads.messages import Messages
 
 PARTS = [
     ("producer", 1, Sender, SenderSettings()),

@@ -10,11 +10,11 @@ from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults.crash import Crash
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.recording.in_groups import by_group
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.recording.in_groups import by_group
+from splitbrain.experiments.measure.workloads.append import Append
 
 CLIENTS = 4  # their node
 

@@ -11,7 +11,7 @@ from splitbrain.actors.history import Return
 from splitbrain.actors.service_engine import Worked
 from splitbrain.actors.services.overload.service import ProtectedService, ProtectedSettings
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.workloads.calls import Calls
+from splitbrain.experiments.measure.workloads.calls import Calls
 
 
 class Slow(ProtectedService):

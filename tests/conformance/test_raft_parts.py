@@ -14,10 +14,10 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults.crash import Crash
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.recording import Recording, record
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.recording import Recording, record
+from splitbrain.experiments.measure.workloads.append import Append
 
 pytestmark = pytest.mark.smoke
 

@@ -11,7 +11,7 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(120)]
 END_NS = 9 * SECOND

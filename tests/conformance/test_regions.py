@@ -12,11 +12,11 @@ from splitbrain.chaos.faults.clock_jump import ClockJump
 from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.final_state.counts_kept import counts_kept
-from splitbrain.experiments.checkers.internal.caught_up import caught_up
-from splitbrain.experiments.checkers.internal.replicas import final_state
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.workloads.changes import Changes
+from splitbrain.experiments.measure.checkers.final_state.counts_kept import counts_kept
+from splitbrain.experiments.measure.checkers.internal.caught_up import caught_up
+from splitbrain.experiments.measure.checkers.internal.replicas import final_state
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.workloads.changes import Changes
 
 REGIONS = ("us-east-1", "eu-west-1", "us-west-2")
 

@@ -10,7 +10,7 @@ from support.fabrics.shop import shop
 from splitbrain.actors.history import CallBegan, CallEnded, Invoke, Return
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 SETUP = shop(
     Register(clients=6, rate=50, keys=3, mix={"read": 0.8, "write": 0.2}, timeout_ns=SECOND),

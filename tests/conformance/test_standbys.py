@@ -11,9 +11,9 @@ from splitbrain.actors.services.replicas.monitor import Monitor
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults.crash import Crash
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.recording import of_kinds, record
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.recording import of_kinds, record
+from splitbrain.experiments.measure.workloads.register import Register
 
 CLIENTS = 4  # their node
 

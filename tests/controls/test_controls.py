@@ -30,11 +30,11 @@ from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.programs.workload import ProgramWorkload
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.effects import EFFECTS
-from splitbrain.experiments.judge.untested import clauses_of
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.effects import EFFECTS
+from splitbrain.experiments.measure.workloads import WORKLOADS
+from splitbrain.experiments.results.judge.untested import clauses_of
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.workloads import WORKLOADS
 
 FOLDER = Path(stores.__file__).parent
 

@@ -5,7 +5,7 @@ from support import store_runs, workload_runs
 from support.histories.final_reads import of_transactions
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers import CHECKERS
 
 WRITES = [(0, "w", 1), (1, "w", 2), (2, "w", 3)]
 

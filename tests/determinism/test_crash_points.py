@@ -19,7 +19,7 @@ from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.crash_points import CrashPoint, WritesLoop
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.experiments.cli.check import check
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.run.crash_points import CrashPointFailed, Explored, explore, verdict_of, writes_of
 
 RAFT = {"election_timeout_ns": (60 * MS, 120 * MS)}

@@ -15,7 +15,7 @@ from splitbrain.cluster.models.nic import NicModel
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.run.runner import controller_of, setup_of
 
 FAST = [PythonLoop, pytest.param(FastLoop, marks=needs_compiled)]

@@ -9,15 +9,15 @@ import splitbrain
 from splitbrain.cluster.outside_inputs import CLOCK, ENTROPY, GLOBAL_RANDOM, OutsideInputs
 from splitbrain.cluster.user_class import load_module
 from splitbrain.cluster.user_state import RunState
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.counterexample.finding import write_finding
-from splitbrain.experiments.counterexample.other_run import why_another_run
-from splitbrain.experiments.hunt.confirmation import confirmed
-from splitbrain.experiments.hunt.findings import Finding
-from splitbrain.experiments.orders.run import OrderRun, Subject
+from splitbrain.experiments.define.spec.finding_header import Header, header_of
 from splitbrain.experiments.run.trial import CRASHED, plan_of, try_document
 from splitbrain.experiments.run.twice import run_twice
-from splitbrain.experiments.spec.finding_header import Header, header_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.search.counterexample.finding import write_finding
+from splitbrain.experiments.tools.search.counterexample.other_run import why_another_run
+from splitbrain.experiments.tools.search.hunt.confirmation import confirmed
+from splitbrain.experiments.tools.search.hunt.findings import Finding
+from splitbrain.experiments.tools.search.orders.run import OrderRun, Subject
 
 SYSTEM = """
 import collections, contextvars, dataclasses, datetime, enum, functools, itertools, logging, random, time, uuid

@@ -16,7 +16,7 @@ from splitbrain.benchmarks import load
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop, QuickSteps
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 pytestmark = needs_compiled
 

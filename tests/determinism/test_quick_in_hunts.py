@@ -15,11 +15,11 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.run.runner import controller_of, setup_of
 from splitbrain.experiments.run.trial import plan_of_drawn
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 pytestmark = needs_compiled
 

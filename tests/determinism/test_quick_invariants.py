@@ -18,10 +18,10 @@ from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.checked_loop import CheckedLoop
 from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.run.runner import controller_of, setup_of
 from splitbrain.experiments.run.trial import plan_of_drawn
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 pytestmark = needs_compiled
 

@@ -17,7 +17,7 @@ from splitbrain.actors.workload import Retry
 from splitbrain.cluster.models.link_rule import LinkRule
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.workloads.calls import Calls
+from splitbrain.experiments.measure.workloads.calls import Calls
 
 pytestmark = needs_compiled
 

@@ -15,12 +15,12 @@ from splitbrain.actors.settings import MS
 from splitbrain.cluster.sim.replay import Around, Numbered, ReplayLoop, Watched, snapshot_of
 from splitbrain.cluster.sim.replay import replay as run_again
 from splitbrain.cluster.sim.trace import TraceLine
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.cli.replay import replay_command
-from splitbrain.experiments.counterexample.why import name_of, why, without
-from splitbrain.experiments.plan import Plan, Step
+from splitbrain.experiments.cli.tools.replay import replay_command
+from splitbrain.experiments.define import plan as plans
+from splitbrain.experiments.define.plan import Plan, Step
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of as plan_of_document
+from splitbrain.experiments.tools.search.counterexample.why import name_of, why, without
 
 NUMBER = 7  # a random experiment
 
@@ -53,7 +53,7 @@ def test_what_a_crash_and_a_start_change_is_their_doing() -> None:
 def test_why_ends_at_an_interrupt_and_not_with_the_run_that_it_met(monkeypatch: pytest.MonkeyPatch) -> None:
     """A run that was interrupted ends as others do, and says so."""
     ended = SimpleNamespace(summary=SimpleNamespace(interrupted=True))
-    monkeypatch.setattr("splitbrain.experiments.counterexample.why.execute", lambda *_, **__: ended)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.counterexample.why.execute", lambda *_, **__: ended)
     told: list[str] = []
     with pytest.raises(KeyboardInterrupt):
         why(plan_of(NUMBER), told.append)

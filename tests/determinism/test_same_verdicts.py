@@ -13,16 +13,16 @@ from support.real_servers import starts_real_servers
 
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.cluster.sim.fast_loop import FastLoop
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.judge import judge_run
-from splitbrain.experiments.plan.actors import checkers_of
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.actors import checkers_of
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.results.judge import judge_run
+from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.runner import run_plan
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.store import load_recording
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 CATALOG = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
 swarm = cache(swarm_of)

@@ -14,7 +14,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 
 class PythonLoop(FastLoop):

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 import splitbrain
-from splitbrain.experiments.recording.services import calls
+from splitbrain.experiments.measure.recording.services import calls
 
 ROOT = Path(splitbrain.__file__).parents[1]
 TEXT = (ROOT / "docs/reference/systems.md").read_text().split("\n## The event store\n")[1].split("\n## ")[0]

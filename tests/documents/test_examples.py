@@ -8,8 +8,8 @@ import pytest
 from support.command import ROOT, refused, splitbrain
 
 from splitbrain.experiments.cli import COMMANDS, cli
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
 
 TAKE_A_FILE = ("run", "hunt", "validate", "sweep", "tip", "size")
 EXAMPLE = re.compile(rf"splitbrain (?:{'|'.join(TAKE_A_FILE)}) [a-z].*?(?=  |[`'\n]| &&|$)")

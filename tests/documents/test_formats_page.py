@@ -6,11 +6,11 @@ from typing import get_args
 
 from support.command import TWO, splitbrain, write
 
-from splitbrain.experiments.claims.judged import document_of, judge_row
-from splitbrain.experiments.claims.table import CLAIMS
 from splitbrain.experiments.cli import formats_page
-from splitbrain.experiments.diagnosis.causes import Cause
-from splitbrain.experiments.reference.samples import blocks_of
+from splitbrain.experiments.tools.debug.diagnosis.causes import Cause
+from splitbrain.experiments.tools.learn.claims.judged import document_of, judge_row
+from splitbrain.experiments.tools.learn.claims.table import CLAIMS
+from splitbrain.experiments.views.reference.samples import blocks_of
 
 
 def section(title):

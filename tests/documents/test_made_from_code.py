@@ -7,11 +7,11 @@ import pytest
 from markdown import markdown
 
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.cli import COMMANDS, cli
-from splitbrain.experiments.reference import api, glossary, markup
-from splitbrain.experiments.reference.concepts import CONCEPTS
-from splitbrain.experiments.reference.documents import DOCS, documents
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.views.reference import api, glossary, markup
+from splitbrain.experiments.views.reference.concepts import CONCEPTS
+from splitbrain.experiments.views.reference.documents import DOCS, documents
 
 
 @pytest.fixture(scope="module")

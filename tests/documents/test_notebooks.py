@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from splitbrain.experiments.notebook.plots import Plot
+from splitbrain.experiments.views.notebook.plots import Plot
 
 ROOT = Path(__file__).parents[2]
 NOTEBOOKS = sorted((ROOT / "docs/guides/notebooks").glob("*.ipynb"))

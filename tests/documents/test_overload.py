@@ -5,9 +5,9 @@ from pathlib import Path
 
 from splitbrain.actors.services.hot_keys.likes import CURES as HOT_KEY_CURES
 from splitbrain.actors.services.overload.service import CURES
-from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.tip.cases import cases_of
-from splitbrain.experiments.tip.trigger import trigger_of
+from splitbrain.experiments.define.spec.load import read_extended
+from splitbrain.experiments.tools.capacity.tip.cases import cases_of
+from splitbrain.experiments.tools.capacity.tip.trigger import trigger_of
 
 PAGE = (Path(__file__).parents[2] / "docs/systems/overload.md").read_text()
 

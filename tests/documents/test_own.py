@@ -7,10 +7,10 @@ import pytest
 
 import splitbrain
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.store import load_recording
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 ROOT = Path(__file__).parents[2]
 

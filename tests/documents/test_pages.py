@@ -26,7 +26,7 @@ from support.command import ROOT, Said, splitbrain
 from support.requirements import require
 
 from splitbrain.experiments.cli import cli
-from splitbrain.experiments.reference.samples import blocks_of
+from splitbrain.experiments.views.reference.samples import blocks_of
 
 REFERENCE = ROOT / "docs/reference"
 PAGES = [ROOT / "README.md", *sorted(page for page in ROOT.glob("docs/**/*.md") if REFERENCE not in page.parents)]

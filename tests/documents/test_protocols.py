@@ -5,7 +5,7 @@ import re
 import pytest
 from support.command import ROOT
 
-from splitbrain.experiments.spec.catalogue import names_of_experiments
+from splitbrain.experiments.define.spec.catalogue import names_of_experiments
 
 
 @pytest.mark.parametrize("protocol", ["raft", "dynamo"])

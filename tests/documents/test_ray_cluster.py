@@ -3,8 +3,8 @@
 import re
 from pathlib import Path
 
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 
 DOCUMENT = Path(__file__).parents[2] / "docs/guides/ray-cluster.md"
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from splitbrain.experiments.reference import samples
-from splitbrain.experiments.reference.documents import SAMPLED
-from splitbrain.experiments.reference.samples import with_current_output
+from splitbrain.experiments.views.reference import samples
+from splitbrain.experiments.views.reference.documents import SAMPLED
+from splitbrain.experiments.views.reference.samples import with_current_output
 
 
 @pytest.mark.parametrize("page", SAMPLED, ids=lambda path: path.name)

@@ -7,7 +7,7 @@ import pytest
 from support.command import splitbrain as called
 
 import splitbrain
-from splitbrain.experiments.recording.services import calls
+from splitbrain.experiments.measure.recording.services import calls
 
 ROOT = Path(__file__).parents[2]
 FILES = ["shop.py", "shop.yaml", "locks.py", "locks.yaml", "priced.py"]

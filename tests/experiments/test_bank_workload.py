@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 import splitbrain
-from splitbrain.experiments.checkers.history.bank import BANK, bank
+from splitbrain.experiments.measure.checkers.history.bank import BANK, bank
 
 
 @pytest.mark.parametrize(("level", "is_valid"), [("read-committed", False), ("snapshot", True)])

@@ -12,7 +12,7 @@ FILE = {"name": "pools", "cluster": {"nodes": 3}, "system": "dynamo", "duration"
 KILL = [{"at": "10ms", "kill": {"nodes": "n1"}}]
 CODE = """
 from splitbrain.actors.workload import Call, Workload
-from splitbrain.experiments.workloads.calls import Calls
+from splitbrain.experiments.measure.workloads.calls import Calls
 
 class Mine({base}, frozen=True):
     functions = ("get", "write")

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from rich.cells import cell_len
 from rich.text import Text
 
-from splitbrain.experiments.cli.output import console, plain_table
-from splitbrain.experiments.folding import folded, screen_width
+from splitbrain.experiments.text.folding import folded, screen_width
+from splitbrain.experiments.views.terminal.output import console, plain_table
 
 
 @given(st.text("ab 7.-:界\n", max_size=300), st.integers(10, 120))

@@ -18,26 +18,26 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.duplicated_requests import with_doubts
-from splitbrain.experiments.checkers.final_state.write_anomalies import judge_siblings
-from splitbrain.experiments.checkers.history.all_sessions import all_sessions
-from splitbrain.experiments.checkers.internal.failure_detector import failure_detector
-from splitbrain.experiments.checkers.internal.liveness import stable_leader
-from splitbrain.experiments.checkers.internal.raft_quorums import in_force
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.models import model_named
-from splitbrain.experiments.checkers.linearizable.objects import object_history
-from splitbrain.experiments.checkers.linearizable.windows import Windows, seen_unknown
-from splitbrain.experiments.diagnosis.spike import Spike
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.metrics.recovery import recoveries
-from splitbrain.experiments.metrics.sample import Sample
-from splitbrain.experiments.recording import FaultRecord, HeldEvents, Observed, Recording, Unsent
-from splitbrain.experiments.recording.error_replies import uncaught
-from splitbrain.experiments.recording.fault_hits import hits
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.users.windows import fault_spans, windows_of
+from splitbrain.experiments.measure.checkers.duplicated_requests import with_doubts
+from splitbrain.experiments.measure.checkers.final_state.write_anomalies import judge_siblings
+from splitbrain.experiments.measure.checkers.history.all_sessions import all_sessions
+from splitbrain.experiments.measure.checkers.internal.failure_detector import failure_detector
+from splitbrain.experiments.measure.checkers.internal.liveness import stable_leader
+from splitbrain.experiments.measure.checkers.internal.raft_quorums import in_force
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.models import model_named
+from splitbrain.experiments.measure.checkers.linearizable.objects import object_history
+from splitbrain.experiments.measure.checkers.linearizable.windows import Windows, seen_unknown
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics.recovery import recoveries
+from splitbrain.experiments.measure.metrics.sample import Sample
+from splitbrain.experiments.measure.recording import FaultRecord, HeldEvents, Observed, Recording, Unsent
+from splitbrain.experiments.measure.recording.error_replies import uncaught
+from splitbrain.experiments.measure.recording.fault_hits import hits
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.windows import fault_spans, windows_of
+from splitbrain.experiments.tools.debug.diagnosis.spike import Spike
 
 TOPOLOGY = Topology(("us-east-1", "eu-west-1", "eu-west-1", "us-east-1"), 3)
 CLIENT, ROUND_NS = 3, 10 * SECOND

@@ -8,9 +8,9 @@ import yaml
 from support.command import splitbrain, write
 
 from splitbrain.actors.settings import SECOND
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec.problem import InvalidFile
 
 BASE = {"name": "idle", "cluster": {"nodes": 3}, "system": "raft", "duration": "3s"}
 

@@ -9,7 +9,7 @@ from support.command import splitbrain
 from support.debugging import written
 
 from splitbrain.actors.draws import zipf
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 DRAWS = 5000
 COUNTS = {"keys", "key_count", "accounts", "customers", "products", "partitions"}

@@ -8,13 +8,13 @@ from support import late_writes
 from support.explored import file_of
 
 import splitbrain
-from splitbrain.experiments.explore.exploring import explore
-from splitbrain.experiments.explore.search import Limits
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import hunt
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget
+from splitbrain.experiments.tools.search.explore.exploring import explore
+from splitbrain.experiments.tools.search.explore.search import Limits
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import hunt
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget
 
 CRASH = "chaos: [{at: 500ms, crash: {nodes: n1}, for: 50ms}]\n"
 WORKLOAD = "{register: {rate: 20/s, keys: 1, mix: {read: 50%, write: 50%}}}"

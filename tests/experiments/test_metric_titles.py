@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.experiments.metric_titles import short_value, title_of
+from splitbrain.experiments.measure.metric_titles import short_value, title_of
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.node_ranges import listed_nodes, short_lists, with_ranges
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.node_ranges import listed_nodes, short_lists, with_ranges
 
 
 def nodes_of(text: str) -> list[int]:

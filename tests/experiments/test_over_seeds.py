@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.over_seeds import by_first_leader, leader_groups_text, over_seeds
+from splitbrain.experiments.measure.over_seeds import by_first_leader, leader_groups_text, over_seeds
 
 NUMBER = "{:g}".format
 

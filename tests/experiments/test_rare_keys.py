@@ -10,7 +10,7 @@ import yaml
 import splitbrain
 from splitbrain import Run
 from splitbrain.actors.events.queries import SlowQuery
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 
 FILES = yaml.safe_load("""
 api:

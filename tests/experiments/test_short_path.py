@@ -1,6 +1,6 @@
 """Paths as commands print them."""
 
-from splitbrain.experiments.short_path import near
+from splitbrain.experiments.text.short_path import near
 
 
 def test_a_path_stays_absolute_once_the_current_folder_is_gone(tmp_path, monkeypatch):

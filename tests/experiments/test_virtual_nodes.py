@@ -11,7 +11,7 @@ from support.command import ended, splitbrain, start
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.protocols.dynamo.ring import members_of
 from splitbrain.actors.state.ring import Layout, Ring
-from splitbrain.experiments.store import load_recording
+from splitbrain.experiments.results.store import load_recording
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 

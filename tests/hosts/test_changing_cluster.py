@@ -12,7 +12,7 @@ from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import HostClock
-from splitbrain.experiments.store import runs
+from splitbrain.experiments.results.store import runs
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
 

@@ -7,7 +7,7 @@ from support.fabrics.machines import FILE, Machines
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import Entry, FaultInjected, HostClock
-from splitbrain.cluster.live.coordination.losses import AWAY_AFTER_NS, FIRST_NUMBER, OUTAGE
+from splitbrain.cluster.ray_fabric.coordination.losses import AWAY_AFTER_NS, FIRST_NUMBER, OUTAGE
 
 pytestmark = pytest.mark.ray
 

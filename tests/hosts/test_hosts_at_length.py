@@ -4,8 +4,8 @@ import pytest
 from support.fabrics.machines import FILE, Machines
 
 from splitbrain.cluster.journal import HostClock, NodeStarted
-from splitbrain.cluster.live.coordination.losses import FIRST_NUMBER
-from splitbrain.experiments.recording.recording import of_kinds
+from splitbrain.cluster.ray_fabric.coordination.losses import FIRST_NUMBER
+from splitbrain.experiments.measure.recording.recording import of_kinds
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
 

@@ -8,7 +8,7 @@ from support.fabrics.network import Network
 from support.requirements import require
 
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.cluster.live.coordination.losses import FIRST_NUMBER, OUTAGE
+from splitbrain.cluster.ray_fabric.coordination.losses import FIRST_NUMBER, OUTAGE
 
 pytestmark = [pytest.mark.ray, pytest.mark.long]
 

@@ -9,7 +9,7 @@ from support.shell_servers import CLIENT, SERVE
 
 from splitbrain import load_run
 from splitbrain.cluster.journal import FaultInjected, NodeStarted
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900), needs()]
 

@@ -12,7 +12,7 @@ from support.fabrics.machines import RAY
 from support.installations import PYTHONS, ROOT, Installation, output_of
 from support.requirements import require
 
-from splitbrain.experiments.recording.long_history import HELD
+from splitbrain.experiments.measure.recording.long_history import HELD
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
 
@@ -37,7 +37,7 @@ check: [linearizable, raft-safety]
 """
 TWO_STARTS = """
 import os, subprocess, sys, ray
-from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 with ray_cluster(None):
     pass
 with ray_cluster(None):

@@ -14,7 +14,7 @@ from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
 from splitbrain import load_run
-from splitbrain.cluster.live.connection import LOST
+from splitbrain.cluster.ray_fabric.connection import LOST
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800), skip_without("hosts", "real-servers")]
 

@@ -15,9 +15,9 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
 
-from splitbrain.experiments.store import cache_files, derived
-from splitbrain.experiments.store.cache_files import CACHE
-from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.results.store import cache_files, derived
+from splitbrain.experiments.results.store.cache_files import CACHE
+from splitbrain.experiments.results.store.index import entries
 
 DESIGNS = {
     "raft": {"system": "raft"},

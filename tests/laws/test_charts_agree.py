@@ -12,11 +12,11 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
 
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store import find_runs, tables
-from splitbrain.experiments.users.requests import Group, Requests
-from splitbrain.experiments.users.table import Table
-from splitbrain.experiments.users.waits import waits_of
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.store import find_runs, tables
+from splitbrain.experiments.views.report.waits import waits_of
 
 FAULTS = [{"pause": {"nodes": ["n1", "n2"]}}, {"crash": {"nodes": "n1"}}, {"partition": {"isolate": "n2"}}]
 LOOPS = [{"rate": "60/s", "clients": 150}, {"clients": 3}]  # enough clients, so the history has every request

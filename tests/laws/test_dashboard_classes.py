@@ -13,10 +13,10 @@ from support.outside.grafana_view import View
 from support.outside.real_prometheus import prometheus
 from support.stores.live_samples import live_series
 
-from splitbrain.experiments.exporters.families import DUE_FAMILY, ENDED_FAMILY
-from splitbrain.experiments.harms.series import series_of
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store.harms import DELIVERY
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.results.meters.families import DUE_FAMILY, ENDED_FAMILY
+from splitbrain.experiments.results.store.harms import DELIVERY
 
 SECONDS = 16  # of a drawn file
 TITLES = {"failed": "Failed requests", "refused": "Refused requests", "stale": "Stale reads", "slow": "Slow requests"}

@@ -11,8 +11,8 @@ from support.laws.settings import as_file, draw_settings
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import SECOND, settings_from
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.problem import InvalidFile
 
 KINDS = {"raft": RaftSettings, "dynamo": DynamoSettings}
 

@@ -14,23 +14,23 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.command import splitbrain, write
 
-from splitbrain.experiments.cli.group_answer import judged_together
-from splitbrain.experiments.cli.group_view import side_by_side
-from splitbrain.experiments.cli.harms_view import HarmsView
-from splitbrain.experiments.cli.output import console
-from splitbrain.experiments.cli.screen import print_screen
-from splitbrain.experiments.cli.screen_notes import problem_lines
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.design_lines import design_lines
 from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import by_point
 from splitbrain.experiments.compare.view import print_comparison
-from splitbrain.experiments.overview.broken import all_broken
-from splitbrain.experiments.overview.fitting import height
-from splitbrain.experiments.plan.short_names import short_values
+from splitbrain.experiments.define.plan.short_names import short_values
+from splitbrain.experiments.results.overview.broken import all_broken
+from splitbrain.experiments.results.overview.fitting import height
+from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.views.terminal.group_answer import judged_together
+from splitbrain.experiments.views.terminal.group_view import side_by_side
+from splitbrain.experiments.views.terminal.harms_view import HarmsView
+from splitbrain.experiments.views.terminal.output import console
+from splitbrain.experiments.views.terminal.screen import print_screen
+from splitbrain.experiments.views.terminal.screen_notes import problem_lines
 
 FRAME_LINES = 20  # for the headings, the commands and the verdict
 OUTCOME = r"  (?:baseline|better|worse|trade|same|identical|undecided)$"
@@ -107,7 +107,7 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
     done = finished(runs)
     problems = height(problem_lines(side_by_side(done), judged_together(done, whole=True)), 80)
     if len(chosen) <= 2:
-        with patch.multiple("splitbrain.experiments.cli.screen", FEW_LINES=0, LINES=0):
+        with patch.multiple("splitbrain.experiments.views.terminal.screen", FEW_LINES=0, LINES=0):
             shortest = screen_of(runs).splitlines()
         assert len(lines) - problems <= (29 if height(shortest, 80) <= 29 else 45), screen
     else:

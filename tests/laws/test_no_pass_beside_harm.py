@@ -9,7 +9,7 @@ from collections import Counter
 import pytest
 from support.command import splitbrain
 
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.measure.metrics import METRICS
 
 SEEDS = 3
 FILES = (

@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.designs import compare_designs
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sides import by_design
-from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.results.store import find_runs
 
 DESIGNS = (
     {"system": "raft"},

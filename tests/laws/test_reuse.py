@@ -12,9 +12,9 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
 
+from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import batch, runner
-from splitbrain.experiments.store import find_runs
-from splitbrain.experiments.store.index import entries
 
 FILE = "name: reuse\nsystem: raft\ncluster: {nodes: 1}\nworkload: {register: {rate: 10/s}}\nduration: 1s\nrepeat: 2\n"
 COMMANDS = {

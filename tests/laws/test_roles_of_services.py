@@ -11,16 +11,16 @@ from splitbrain.chaos.targets import is_known
 from splitbrain.cluster.engine.progress_counter import ProgressCounter
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.cli.live_view import leader_words
-from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
-from splitbrain.experiments.hunt.server_faults import server_faults
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.define.spec import mixes
+from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.experiments.define.spec.service_roles import ambiguous_roles
+from splitbrain.experiments.define.spec.warning_checks import warnings_for
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.timeline import timeline_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec import mixes
-from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.service_roles import ambiguous_roles
-from splitbrain.experiments.spec.warning_checks import warnings_for
+from splitbrain.experiments.tools.search.hunt.search_space import Kind, SearchSpace
+from splitbrain.experiments.tools.search.hunt.server_faults import server_faults
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
 NAMES = ("db", "lock", "web", "cache")
 ELECTING = ("raft", "bully")

@@ -13,20 +13,20 @@ from msgspec.structs import replace
 from support.command import splitbrain as command
 
 import splitbrain
-from splitbrain.experiments.cli.group_answer import GroupJudgement
-from splitbrain.experiments.cli.output import console
-from splitbrain.experiments.cli.survival_screen import print_survival
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.harms.markdown import escaped
+from splitbrain.experiments.define.scenario import LeftOut, ScenarioPlan
+from splitbrain.experiments.results.harms.markdown import escaped
+from splitbrain.experiments.results.store.folder import runs as stored_runs
+from splitbrain.experiments.results.store.harms import Harm, Impact
+from splitbrain.experiments.results.store.timeline import PoolSteps, UserGroup
+from splitbrain.experiments.results.survival.builder import survival_of
+from splitbrain.experiments.results.survival.harm_table import harm_table
+from splitbrain.experiments.results.survival.words import heads
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.scenario import LeftOut, ScenarioPlan
-from splitbrain.experiments.store.folder import runs as stored_runs
-from splitbrain.experiments.store.harms import Harm, Impact
-from splitbrain.experiments.store.timeline import PoolSteps, UserGroup
-from splitbrain.experiments.survival.builder import survival_of
-from splitbrain.experiments.survival.harm_table import harm_table
-from splitbrain.experiments.survival.words import heads
+from splitbrain.experiments.views.terminal.group_answer import GroupJudgement
+from splitbrain.experiments.views.terminal.output import console
+from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
 BASE = {
     "name": "small",

@@ -5,9 +5,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import splitbrain
-from splitbrain.experiments.overview.results import overview
-from splitbrain.experiments.overview.strips import strips_of
-from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.results.overview.results import overview
+from splitbrain.experiments.results.overview.strips import strips_of
+from splitbrain.experiments.results.store import find_runs
 
 FEW = settings(max_examples=max(3, settings().max_examples // 20), deadline=None)
 FAULTS = [{"crash": {"nodes": "n1"}}, {"pause": {"nodes": ["n1", "n2"]}}, {"region_cut": {"region": "us-east-2"}}]

@@ -10,7 +10,7 @@ import pytest
 from support import command
 
 import splitbrain
-from splitbrain.experiments.store.query import query
+from splitbrain.experiments.results.store.query import query
 
 INJECTIONS = """
     WITH injected AS (

@@ -13,13 +13,13 @@ from msgspec.structs import replace
 from support.command import splitbrain
 
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.metrics.downtime import table_with
-from splitbrain.experiments.recording.final_phase import before_final_wait
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store import runs, users
-from splitbrain.experiments.store.recorded import recording_of
-from splitbrain.experiments.store.users import load_table
-from splitbrain.experiments.users.windows import FaultSpan, windows_of
+from splitbrain.experiments.measure.metrics.downtime import table_with
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.windows import FaultSpan, windows_of
+from splitbrain.experiments.results.store import runs, users
+from splitbrain.experiments.results.store.recorded import recording_of
+from splitbrain.experiments.results.store.users import load_table
 
 REGIONS = ["us-east-1", "eu-west-1", "us-west-2"]
 STEPS = st.builds(

@@ -7,10 +7,10 @@ import pytest
 import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.harms.statements import statements_of
-from splitbrain.experiments.spec.document import read_tree
-from splitbrain.experiments.spec.points import COMMON
-from splitbrain.experiments.survival.builder import survival_of
+from splitbrain.experiments.define.spec.document import read_tree
+from splitbrain.experiments.define.spec.points import COMMON
+from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.survival.builder import survival_of
 
 ROWS = read_tree(COMMON).plain()["scenarios"]
 OF_ANY_FILE = [name for name, row in ROWS.items() if row["chaos"] and row["places"] not in ("regions", "dependencies")]

@@ -14,10 +14,10 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sides import by_design
-from splitbrain.experiments.harms.answer import worst_cell
-from splitbrain.experiments.harms.table import table_by_fault, untested_count
-from splitbrain.experiments.store import find_runs
-from splitbrain.experiments.store.summary import StepRecord
+from splitbrain.experiments.results.harms.answer import worst_cell
+from splitbrain.experiments.results.harms.table import table_by_fault, untested_count
+from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.store.summary import StepRecord
 
 BASE = {
     "name": "overlap",

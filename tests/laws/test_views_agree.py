@@ -14,14 +14,14 @@ from support.outside.grafana_view import results_of
 
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.compare.sides import by_point
-from splitbrain.experiments.exporters.families import SERVED_FAMILY
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.metric_titles import short_value
-from splitbrain.experiments.overview.served import pool_title
-from splitbrain.experiments.store import find_group, find_runs, tables
-from splitbrain.experiments.store.users import load_table
-from splitbrain.experiments.survival.fault_variants import shown_survival
-from splitbrain.experiments.survival.harm_table import harm_table
+from splitbrain.experiments.measure.metric_titles import short_value
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.meters.families import SERVED_FAMILY
+from splitbrain.experiments.results.overview.served import pool_title
+from splitbrain.experiments.results.store import find_group, find_runs, tables
+from splitbrain.experiments.results.store.users import load_table
+from splitbrain.experiments.results.survival.fault_variants import shown_survival
+from splitbrain.experiments.results.survival.harm_table import harm_table
 
 EXAMPLES = max(3, settings().max_examples // 10)  # each one runs an experiment
 FAULTS = [{"crash": {"nodes": "n1"}}, {"pause": {"nodes": ["n1", "n2"]}}, {"partition": {"isolate": "n2"}}]

@@ -9,13 +9,13 @@ from random import Random
 import pytest
 
 from splitbrain.chaos.schedule import BLOCKS
-from splitbrain.experiments.judge.step_records import step_records
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.problem import InvalidFile, path_text
+from splitbrain.experiments.define.spec.schedule import MORE_STEP_KEYS, STEP_KEYS
+from splitbrain.experiments.results.judge.step_records import step_records
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.problem import InvalidFile, path_text
-from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS
 
 VALUES = {
     "at": ["1s", "1500ms"],

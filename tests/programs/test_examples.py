@@ -8,8 +8,8 @@ from support.command import ROOT, refused, splitbrain
 from support.requirements import require
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.examples import SUFFIXES, source_of
-from splitbrain.experiments.reference.samples import blocks_of
+from splitbrain.experiments.define.examples import SUFFIXES, source_of
+from splitbrain.experiments.views.reference.samples import blocks_of
 
 TOOLS = {"python": "python3", "javascript": "node", "go": "go"}
 

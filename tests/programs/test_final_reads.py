@@ -5,8 +5,8 @@ from random import Random
 
 from support.histories.final_reads import SERVERS, by_definition, operation, random_set_run, recording
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.history.set_stability import at_shares
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.history.set_stability import at_shares
 
 
 def test_final_reads_agrees_with_its_definition():

@@ -9,7 +9,7 @@ from support.command import splitbrain
 from support.maelstrom import maelstrom
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 pytestmark = needs_stepper
 NEMESES = ("", "--nemesis none")

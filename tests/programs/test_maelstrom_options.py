@@ -10,9 +10,9 @@ from support.command import splitbrain
 from support.maelstrom import maelstrom
 
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.maelstrom.experiment import WORKLOADS
-from splitbrain.experiments.maelstrom.nemesis import nemesis_steps
-from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.tools.maelstrom.experiment import WORKLOADS
+from splitbrain.experiments.tools.maelstrom.nemesis import nemesis_steps
 
 ROUTING = {"choose": "session", "failover": "never"}
 

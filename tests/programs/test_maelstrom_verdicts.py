@@ -11,7 +11,7 @@ from support.toolchains import needs_stepper
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.maelstrom.workload_fields import worst_lag
+from splitbrain.experiments.tools.maelstrom.workload_fields import worst_lag
 
 pytestmark = needs_stepper
 ALONE, PAIR = (f"--node-count {servers} --time-limit 1 --rate 50" for servers in (1, 2))

@@ -10,8 +10,8 @@ from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 pytestmark = needs_stepper
 

@@ -14,11 +14,11 @@ from support.waiting import until
 from splitbrain.actors.programs.process import Launch
 from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.processes.program import FreeProcess, start_process
-from splitbrain.experiments.checkers.history.counter import counter
-from splitbrain.experiments.counterexample.shrink import shrink
+from splitbrain.experiments.measure.checkers.history.counter import counter
+from splitbrain.experiments.results.store.recorded import recording_of
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.trial import Trial
-from splitbrain.experiments.store.recorded import recording_of
+from splitbrain.experiments.tools.search.counterexample.shrink import shrink
 
 
 @needs_stepper

@@ -8,7 +8,7 @@ from support.toolchains import needs_stepper
 from support.workload_runs import CHECKS, run
 
 import splitbrain
-from splitbrain.experiments.recording.programs import server_names
+from splitbrain.experiments.measure.recording.programs import server_names
 
 pytestmark = needs_stepper
 TIME = r"at \d+\.\d{3} s"

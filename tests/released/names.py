@@ -7,7 +7,7 @@ The lists of 8c98307 and d2d33dd are from before there was a declared API, and h
 import ast
 from collections.abc import Iterator
 
-from splitbrain.experiments.reference.api import MODULES, Definition, members, public_definitions
+from splitbrain.experiments.views.reference.api import MODULES, Definition, members, public_definitions
 
 
 def names_of(defined: Definition) -> Iterator[str]:

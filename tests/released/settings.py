@@ -12,8 +12,8 @@ import msgspec
 from splitbrain.actors.settings import Settings
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.settings import ClusterSettings
-from splitbrain.experiments.spec.file_model import FileModel, Key
-from splitbrain.experiments.spec.models import file_model
+from splitbrain.experiments.define.spec.file_model import FileModel, Key
+from splitbrain.experiments.define.spec.models import file_model
 
 
 def subclasses(base: type) -> Iterator[type]:

@@ -16,22 +16,22 @@ from support.command import ROOT, refused, splitbrain
 from support.debugging import session_of, written
 from support.releases import DIGESTS, FINDINGS, RELEASED, RELEASES, digest_of, relocated, runs_program
 
-from splitbrain.experiments.debugger.session import Played
-from splitbrain.experiments.defaults import CHANGES, COUNTS_VOTERS, CURRENT, FIRST, values_at
-from splitbrain.experiments.plan.actors import CATCHES_UP, DECLARES_READS, DECLARES_WAITS
+from splitbrain.experiments.define.defaults import CHANGES, COUNTS_VOTERS, CURRENT, FIRST, values_at
+from splitbrain.experiments.define.plan.actors import CATCHES_UP, DECLARES_READS, DECLARES_WAITS
+from splitbrain.experiments.define.spec.blank_keys import REFUSES_IN_STEPS
+from splitbrain.experiments.define.spec.finding_header import Header
+from splitbrain.experiments.define.spec.scenarios.cases import RESENDS
+from splitbrain.experiments.define.spec.scenarios.roles import HITS_BUSIEST
+from splitbrain.experiments.define.spec.scenarios.times import CLEARS_LIMITS, SKIPS_UNUSED
+from splitbrain.experiments.define.spec.service_roles import ROLES_OF
+from splitbrain.experiments.results.store.index import entry_of
 from splitbrain.experiments.run.runner import AWAITS_RESTARTS, RECORDS_UNSEEN, STRICT_INVARIANTS
 from splitbrain.experiments.run.sweep import SHARES_TIMES
-from splitbrain.experiments.spec.blank_keys import REFUSES_IN_STEPS
-from splitbrain.experiments.spec.finding_header import Header
-from splitbrain.experiments.spec.scenarios.cases import RESENDS
-from splitbrain.experiments.spec.scenarios.roles import HITS_BUSIEST
-from splitbrain.experiments.spec.scenarios.times import CLEARS_LIMITS, SKIPS_UNUSED
-from splitbrain.experiments.spec.service_roles import ROLES_OF
-from splitbrain.experiments.store.index import entry_of
-from splitbrain.experiments.testing.saved import Saved
+from splitbrain.experiments.tools.debug.debugger.session import Played
+from splitbrain.experiments.tools.testing.saved import Saved
 
 PAYMENTS = RELEASED / "3bfab59/programs/payments/payments.yaml"
-NUMBER = "experiments.spec.models:ExperimentFile.defaults"
+NUMBER = "experiments.define.spec.models:ExperimentFile.defaults"
 NESTED = {"actors.routing:ClientModel.routing", "actors.routing:CallModel.routing"}  # only their fields are listed
 PLAIN = {
     "name": "plain",
@@ -69,13 +69,15 @@ def unrecorded(now):
 
 def test_each_changed_default_is_recorded():
     now = settings_in(python(RELEASED / "settings.py", cwd=ROOT))
-    assert unrecorded(now) == set(), "add a row to CHANGES in experiments/defaults.py, with a number of no release"
+    assert unrecorded(now) == set(), (
+        "add a row to CHANGES in experiments/define/defaults.py, with a number of no release"
+    )
     # Plans omit the defaults of a step's own keys, so those can't change.
     changeable = {setting for setting in now if not setting.startswith("chaos.schedule:Step.")}
     assert {change.setting for change in CHANGES} <= changeable | NESTED | {
         "chaos.controller:Controller.strict_followers",
-        "experiments.plan.schedule:HEALS_BLOCKS",
-        "experiments.spec.removed_workloads:NULL_REMOVES",
+        "experiments.define.plan.schedule:HEALS_BLOCKS",
+        "experiments.define.spec.removed_workloads:NULL_REMOVES",
         REFUSES_IN_STEPS,
         RECORDS_UNSEEN,
         COUNTS_VOTERS,
@@ -121,9 +123,9 @@ EDITS = [
     ("actors/workload.py", r"(    attempts: .*)", r"\1\n    is_later: bool = True"),
     ("cluster/settings.py", r"(    fsync_ns: RandomDurationNs = )", r"    is_later: bool = True\n\g<1>2 * "),
     ("chaos/faults/crash.py", r"(\n    def )", r"    is_later: bool = True\n\1"),
-    ("experiments/spec/models.py", r"(    timeout: Duration = key\(\s*default=)", r"\g<1>2 * "),
+    ("experiments/define/spec/models.py", r"(    timeout: Duration = key\(\s*default=)", r"\g<1>2 * "),
     (
-        "experiments/workloads/register.py",
+        "experiments/measure/workloads/register.py",
         r"(    def call\(.*\n)",
         r"    is_later: bool = True\n\n\1        unique += 1000 * self.is_later\n",
     ),
@@ -131,17 +133,17 @@ EDITS = [
 CHANGED = (
     "actors.workload:Workload.timeout_ns",
     "cluster.settings:ClusterSettings.fsync_ns",
-    "experiments.spec.models:FinalFile.timeout",
+    "experiments.define.spec.models:FinalFile.timeout",
 )
 ADDED = (
     "actors.workload:Retry.is_later",
     "cluster.settings:ClusterSettings.is_later",
     "chaos.faults.crash:Crash.is_later",
-    "experiments.workloads.register:Register.is_later",
+    "experiments.measure.workloads.register:Register.is_later",
 )
 OWN = """
 from splitbrain.chaos.faults.crash import Crash
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 class Mine(Register, frozen=True):
     pass
@@ -157,7 +159,7 @@ import sys, msgspec, splitbrain
 from pathlib import Path
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.testing.saved import Saved
+from splitbrain.experiments.tools.testing.saved import Saved
 
 for path in map(Path, sys.argv[1:]):
     (plan,) = plans_of(str(path), Path(), Changes()).plans
@@ -177,7 +179,10 @@ def later(tmp_path_factory):
     now = settings_in(python(RELEASED / "settings.py", cwd=ROOT))
     before = {setting: now[setting] for setting in CHANGED} | dict.fromkeys(ADDED, False)
     rows = "".join(f"Change({CURRENT + 1}, {setting!r}, {value}, ''), " for setting, value in before.items())
-    for name, old, new in [*EDITS, ("experiments/defaults.py", "\nCURRENT =", f"\nCHANGES += ({rows})\nCURRENT =")]:
+    for name, old, new in [
+        *EDITS,
+        ("experiments/define/defaults.py", "\nCURRENT =", f"\nCHANGES += ({rows})\nCURRENT ="),
+    ]:
         file = folder / "splitbrain" / name
         text, count = re.subn(old, new, file.read_text(), count=1)
         assert count, f"{name} no longer has {old}"

@@ -11,12 +11,12 @@ import sys
 import pytest
 from support.releases import RELEASED, RELEASES, assert_none_lost, observed
 
-from splitbrain.experiments.defaults import values_at
+from splitbrain.experiments.define.defaults import values_at
 
 LAST = RELEASES[-1]
 RECORDED = json.loads(lzma.decompress((RELEASED / LAST / "files.json.xz").read_bytes()))
 PREVIEWS = [step for step in RECORDED["facts"] if step.startswith("preview ")]
-NUMBER = "experiments.spec.models:ExperimentFile.defaults "
+NUMBER = "experiments.define.spec.models:ExperimentFile.defaults "
 
 
 def lost_facts(steps, folder, files=RECORDED["files"]):

@@ -15,7 +15,7 @@ from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.judge import judge_run
+from splitbrain.experiments.results.judge import judge_run
 
 HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
@@ -46,7 +46,9 @@ SIMULATED = [
 """Plans that give the same run on any machine. That of a real server depends on its binaries."""
 WITHOUT_SERVERS = ("8c98307", "d2d33dd", "3bfab59")
 """Releases whose histories lack the column `server`."""
-ADVICE = "record a changed default in experiments/defaults.py; a correction belongs in digests.json and the changelog"
+ADVICE = (
+    "record a changed default in experiments/define/defaults.py; a correction belongs in digests.json and the changelog"
+)
 
 
 def cases(files):

@@ -21,9 +21,9 @@ from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.clients.etcd_gateway import EtcdError
 from splitbrain.cluster.processes.mistakes import WrongResult, as_readiness, as_role
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.judge.real_clients import clients_verdict
-from splitbrain.experiments.recording import FaultRecord, Recording
-from splitbrain.experiments.recording.recording import FinalRecord, Observed
+from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.recording.recording import FinalRecord, Observed
+from splitbrain.experiments.results.judge.real_clients import clients_verdict
 from splitbrain.servers import Busy, CompareFailed, Connection, NotHere, Refused
 
 

@@ -20,9 +20,9 @@ from support.shell_servers import write_experiment
 from splitbrain.cluster.processes.bundle.folder import fingerprint
 from splitbrain.cluster.processes.bundle.paths import resolve
 from splitbrain.cluster.processes.sent_paths import Selection, UserFiles
-from splitbrain.experiments.counterexample.finding import made_relative
-from splitbrain.experiments.store.input_files import changed_since
-from splitbrain.experiments.store.inputs import inputs_of
+from splitbrain.experiments.results.store.input_files import changed_since
+from splitbrain.experiments.results.store.inputs import inputs_of
+from splitbrain.experiments.tools.search.counterexample.finding import made_relative
 
 SYS_OPENAT2, RESOLVE_IN_ROOT = 437, 0x10
 TICK_S = 0.011  # of the clock that dates files

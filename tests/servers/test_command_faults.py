@@ -10,10 +10,10 @@ from support.real_servers import needs
 import splitbrain
 from splitbrain.actors.real.events import ProcessExited
 from splitbrain.cluster.journal import NodePaused, NodeStarted
-from splitbrain.experiments.checkers.internal.servers_up import servers_up
-from splitbrain.experiments.judge.schedule import schedule_verdict
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.recording.shell_runs import shell_runs
+from splitbrain.experiments.measure.checkers.internal.servers_up import servers_up
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.recording.shell_runs import shell_runs
+from splitbrain.experiments.results.judge.schedule import schedule_verdict
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
 

@@ -18,12 +18,12 @@ from splitbrain.actors.real.faults import CLOCK_FUNCTIONS
 from splitbrain.actors.real.postgres import Postgres, PostgresSettings
 from splitbrain.actors.real.redis import Redis, RedisSettings
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.processes import fsyncs, preflight, wall_clock
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import LinuxContainer
 from splitbrain.cluster.processes.init import ContainerSpec
 from splitbrain.cluster.processes.resets import Resetter
+from splitbrain.cluster.ray_fabric.payload import pack
 
 pytestmark = needs()
 

@@ -7,7 +7,7 @@ from support.real_servers import needs
 
 import splitbrain
 from splitbrain.actors.election import RoleChanged
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, needs("etcd")]
 

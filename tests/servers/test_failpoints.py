@@ -11,9 +11,9 @@ from support.witnessed_run import SERVE, experiment, server, witness
 
 from splitbrain.actors.real.events import FailpointReached, ProcessExited
 from splitbrain.cluster.processes.failpoints import MOST_SAMPLES, Call, Failpoint, Hits, masked
-from splitbrain.experiments.counterexample.server_story import server_story
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.trial import plan_of, try_document
-from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.tools.search.counterexample.server_story import server_story
 
 needs_stepper = skip_without("virtual-servers")
 

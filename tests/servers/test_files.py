@@ -7,11 +7,11 @@ from msgspec.structs import replace
 from support.command import refused, splitbrain
 
 import splitbrain as library
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.hunt.attempt import RERUNS
-from splitbrain.experiments.judge.judge import group_runs
-from splitbrain.experiments.plan import encode
+from splitbrain.experiments.define.plan import encode
+from splitbrain.experiments.results.judge.judge import group_runs
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.search.hunt.attempt import RERUNS
 
 RUN = 'run: exec "$PYTHON" "$CLIENT_DIR/mine_server.py"'
 REST = "name: real\nworkload: {register: {rate: 20/s}}\nduration: 5s\nchaos: [{at: 1s, crash: {nodes: all}, for: 1s}]\n"
@@ -151,7 +151,7 @@ def test_the_library_hunts_with_the_reruns_of_the_command(tmp_path, monkeypatch)
         efforts.append(effort)
         return SimpleNamespace(interrupted=False)
 
-    monkeypatch.setattr("splitbrain.experiments.hunt.hunting.hunt", search)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.hunt.hunting.hunt", search)
     library.hunt(written(tmp_path, ETCD), store=tmp_path)
     library.hunt(written(tmp_path, ETCD), store=tmp_path, reruns=7)
     assert [effort.reruns for effort in efforts] == [RERUNS, 7]

@@ -9,8 +9,8 @@ from support.shell_servers import write_experiment
 
 from splitbrain.actors.real.etcd import Etcd
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
-from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 STALE = """\
 name: stale

@@ -10,11 +10,11 @@ from splitbrain.actors.real.events import Logged
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import log_pattern, parse
 from splitbrain.cluster.processes.watched_lines import WatchedLines
-from splitbrain.experiments.judge.log_search import LogSearch
-from splitbrain.experiments.judge.untested import clauses_of
-from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.results.judge.log_search import LogSearch
+from splitbrain.experiments.results.judge.untested import clauses_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.spec import InvalidFile
 
 SERVICES = {"db": {"nodes": 1, **server()}, "app": {"nodes": 1, **server()}}
 # n1 prints the line only at its start. n2 prints it later, and exits unless it is killed soon after.

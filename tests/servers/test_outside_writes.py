@@ -20,7 +20,7 @@ from splitbrain.cluster.processes.environment import inherited, shared_paths
 from splitbrain.cluster.processes.init import ContainerSpec, boot_request
 from splitbrain.cluster.processes.preflight import search_path
 from splitbrain.cluster.user_payload import Payload
-from splitbrain.experiments.recording import outside_writes
+from splitbrain.experiments.measure.recording import outside_writes
 
 pytestmark = needs()
 

@@ -36,7 +36,7 @@ def run(folder):
 
 def test_a_hunt_in_virtual_time_from_a_mac_is_refused_before_it_joins_the_cluster(tmp_path, monkeypatch):
     monkeypatch.setattr(preflight, "sys", SimpleNamespace(platform="darwin"))
-    monkeypatch.delattr("splitbrain.experiments.hunt.other_machines.map_function")
+    monkeypatch.delattr("splitbrain.experiments.tools.search.hunt.other_machines.map_function")
     (tmp_path / "real.yaml").write_text(FILE.replace("etcd", "{etcd: {clock: virtual}}").replace("1s", "10s"))
     said = splitbrain("hunt", tmp_path / "real.yaml", "--address", "auto", store=tmp_path / "runs")
     (line,) = said.err.splitlines()

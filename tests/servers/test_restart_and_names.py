@@ -14,8 +14,8 @@ import splitbrain
 from splitbrain.actors.real.addresses import address_of
 from splitbrain.actors.real.events import ProcessRestarted
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.checkers.internal.servers_up import servers_up
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.checkers.internal.servers_up import servers_up
+from splitbrain.experiments.measure.recording import of_kinds
 
 virtual = skip_without("virtual-servers")
 

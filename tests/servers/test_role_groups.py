@@ -13,8 +13,8 @@ import splitbrain
 from splitbrain.actors.real.container import Probed
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.cluster.processes.mistakes import WrongResult, as_role
-from splitbrain.experiments.recording import Observed
-from splitbrain.experiments.recording.leadership import beliefs, overlap_ns
+from splitbrain.experiments.measure.recording import Observed
+from splitbrain.experiments.measure.recording.leadership import beliefs, overlap_ns
 
 virtual = skip_without("virtual-servers")
 

@@ -18,11 +18,11 @@ from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.real_primitives import FAULT_OF, UnsupportedPrimitive, check_impairments
 from splitbrain.cluster.shell import Shell
-from splitbrain.experiments.debugger.target import needs_trust
-from splitbrain.experiments.recording.shell_runs import excused_failures
+from splitbrain.experiments.measure.recording.shell_runs import excused_failures
 from splitbrain.experiments.run.kept_code import running_code_of
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.tools.debug.debugger.target import needs_trust
 
 FILE = {"name": "real", "cluster": {"nodes": 3}, "system": "etcd", "workload": "register", "duration": "9s"}
 EXIT, UNREADY = ProcessExited("store", 1), ServerNotReady(1, True, "", "")

@@ -7,7 +7,7 @@ from support.command import splitbrain as command
 from support.real_servers import needs
 
 import splitbrain
-from splitbrain.experiments.store import runs
+from splitbrain.experiments.results.store import runs
 
 pytestmark = [pytest.mark.long, needs("virtual-servers", "postgres", "nginx")]
 

@@ -8,7 +8,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from splitbrain.cluster.processes.logs import crash_cause, excerpt, fatal_line, last_lines
-from splitbrain.experiments.counterexample.log_lines import LogLine, fatal_lines
+from splitbrain.experiments.tools.search.counterexample.log_lines import LogLine, fatal_lines
 
 STACK = "".join(f"\tat org.example.Store.load(Store.java:{depth})\n" for depth in range(12))
 NODE_STACK = "    at load (/app/store.js:3:9)\n" * 9

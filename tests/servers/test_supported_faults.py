@@ -6,8 +6,8 @@ from support.command import splitbrain
 from splitbrain.actors.real import faults
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import every_step
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec.load import load_spec
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.load import load_spec
 
 FILE = "name: real\ncluster: {{nodes: 3}}\nsystem: {system}\nworkload: register\nduration: 9s\nchaos: {chaos}\n"
 CLIENT = "from splitbrain.servers import Connection\nclass C(Connection):\n    def invoke(self, *operation): ...\n"

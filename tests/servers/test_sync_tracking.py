@@ -16,13 +16,13 @@ from splitbrain.actors.real.connection import Connection
 from splitbrain.actors.real.container import Executed, Exited
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.processes import fsyncs
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import LinuxContainer
 from splitbrain.cluster.processes.disk.durable_names import UNDONE
 from splitbrain.cluster.processes.disk.model import Disk, Loss
 from splitbrain.cluster.processes.init import ContainerSpec
+from splitbrain.cluster.ray_fabric.payload import pack
 
 pytestmark = needs()
 

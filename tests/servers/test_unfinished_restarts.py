@@ -6,8 +6,8 @@ from support.requirements import skip_without
 from support.shell_servers import write_experiment
 
 from splitbrain import run
-from splitbrain.experiments.hunt import search
-from splitbrain.experiments.judge.untested import RESTARTING
+from splitbrain.experiments.results.judge.untested import RESTARTING
+from splitbrain.experiments.tools.search.hunt import search
 
 pytestmark = skip_without("virtual-servers")
 

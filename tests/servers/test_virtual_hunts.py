@@ -6,7 +6,7 @@ import pytest
 from support.real_servers import needs, run_unprivileged
 from support.shell_servers import SERVE, write_experiment
 
-from splitbrain.experiments.spec.finding_header import header_of
+from splitbrain.experiments.define.spec.finding_header import header_of
 
 pytestmark = [needs("virtual-servers"), pytest.mark.timeout(900)]
 

@@ -14,9 +14,9 @@ from support.requirements import skip_without
 
 from splitbrain.cluster.processes.hashes import other_programs, short_hashes
 from splitbrain.cluster.processes.virtual.search_paths import link_programs, programs_of
-from splitbrain.experiments.counterexample.finding import write_finding
+from splitbrain.experiments.define.spec.finding_header import Header
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.finding_header import Header
+from splitbrain.experiments.tools.search.counterexample.finding import write_finding
 
 TELL_ALL = 'env; id; pwd; umask; ulimit -a; date; tool || echo other; "$PYTHON" "$CLIENT_DIR/timed.py"'
 

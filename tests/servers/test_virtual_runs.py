@@ -21,9 +21,9 @@ from support.witnessed_run import SERVE, experiment, server, witness
 import splitbrain
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.processes.virtual.network import NodeNetwork
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.debugger.target import opened_target
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.debug.debugger.target import opened_target
 
 pytestmark = skip_without("virtual-servers")
 

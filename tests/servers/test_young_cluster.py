@@ -6,14 +6,14 @@ from support.requirements import skip_without
 from support.shell_servers import SERVE, write_experiment
 from support.witnessed_run import experiment, server
 
-from splitbrain.experiments.counterexample.server_story import YOUNG, server_story
-from splitbrain.experiments.counterexample.shrink.best import Best
-from splitbrain.experiments.counterexample.shrink.servers import begin_on_disk
-from splitbrain.experiments.hunt import seed_runs
-from splitbrain.experiments.hunt.reached import Reached
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget, try_seed
 from splitbrain.experiments.run.trial import plan_of, try_plan
+from splitbrain.experiments.tools.search.counterexample.server_story import YOUNG, server_story
+from splitbrain.experiments.tools.search.counterexample.shrink.best import Best
+from splitbrain.experiments.tools.search.counterexample.shrink.servers import begin_on_disk
+from splitbrain.experiments.tools.search.hunt import seed_runs
+from splitbrain.experiments.tools.search.hunt.reached import Reached
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, try_seed
 
 POWER_LOSS = {"at": "300ms", "power_loss": {"nodes": "all"}, "for": "100ms", "max_affected": "all"}
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 from splitbrain.nodes import Failed, Refused
 
 PAY = Path(__file__).with_name("payments") / "pay.yaml"

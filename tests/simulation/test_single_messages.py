@@ -9,8 +9,8 @@ from support import explored
 from support.plans.random_plays import results_of
 
 import splitbrain
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.text.bad_request import BadRequest
 
 NOTES = {
     "name": "notes",

@@ -6,8 +6,8 @@ import msgspec
 import yaml
 from support.command import ROOT
 
-from splitbrain.experiments.debugger.session import Played, Session
-from splitbrain.experiments.debugger.target import opened_target
+from splitbrain.experiments.tools.debug.debugger.session import Played, Session
+from splitbrain.experiments.tools.debug.debugger.target import opened_target
 
 RAFT = {
     "name": "small",

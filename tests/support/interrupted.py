@@ -4,8 +4,8 @@ import shutil
 from pathlib import Path
 
 from splitbrain.cluster.store_folders import GROUPS
-from splitbrain.experiments.store import open_run
-from splitbrain.experiments.store.groups import FINISHED
+from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.store.groups import FINISHED
 
 
 def as_if_never_run(folder):

@@ -4,10 +4,10 @@ from random import Random
 
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.order_steps import OrderStep
-from splitbrain.experiments.orders.counterexample import document_of
-from splitbrain.experiments.orders.run import OrderRun, Subject
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
+from splitbrain.experiments.tools.search.orders.counterexample import document_of
+from splitbrain.experiments.tools.search.orders.run import OrderRun, Subject
 
 
 def subject_of(document):

@@ -5,7 +5,7 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.system_kinds import EMULATED, system_kind
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 SIMULATED = {
     name: kind for name, kind in SYSTEMS.items() if system_kind(kind) is EMULATED

@@ -20,12 +20,12 @@ from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.plan.actors import topology_of, with_plan
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording import Recording, record
+from splitbrain.experiments.define.plan.actors import topology_of, with_plan
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.measure.recording import Recording, record
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
 
 
 @dataclass

@@ -3,7 +3,7 @@
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of
 

@@ -9,9 +9,9 @@ from support.command import splitbrain, write
 from support.waiting import PATIENCE_S
 from werkzeug.serving import make_server
 
-from splitbrain.experiments.ui.app import create_app
-from splitbrain.experiments.ui.debug import sessions_of
-from splitbrain.experiments.ui.guard import HOST, Guard
+from splitbrain.experiments.tools.ui.app import create_app
+from splitbrain.experiments.tools.ui.debug import sessions_of
+from splitbrain.experiments.tools.ui.guard import HOST, Guard
 
 TOKEN = "the-token"
 SWEPT = """

@@ -8,8 +8,8 @@ import pytest
 from support.command import LONG, ended, splitbrain, start, write
 from support.waiting import until
 
-from splitbrain.experiments.store import removal
-from splitbrain.experiments.store.activity import PREFIX, Activity, activities, published
+from splitbrain.experiments.results.store import removal
+from splitbrain.experiments.results.store.activity import PREFIX, Activity, activities, published
 
 HUNT = Activity(kind="hunt", name="h", total=9)
 

@@ -4,9 +4,9 @@ import shutil
 
 import pytest
 
-from splitbrain.experiments.store.activity import Activity, published
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.marks import note
+from splitbrain.experiments.results.store.activity import Activity, published
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.marks import note
 
 HOSTILE = '"><img src=x onerror=alert(1)></script>' + "w" * 90
 

@@ -5,8 +5,8 @@ from html import unescape
 
 from support.command import SMALL, splitbrain, write
 
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.marks import tag
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.marks import tag
 
 
 def test_runs_that_differ_only_in_their_seed_are_one_side(client_of, swept):

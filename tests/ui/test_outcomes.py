@@ -6,10 +6,10 @@ import re
 import pytest
 from support.command import has_words, splitbrain, write
 
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.ui.layout import HOME
-from splitbrain.experiments.ui.table import outcome
-from splitbrain.experiments.ui.table.listing import metrics_among
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.tools.ui.layout import HOME
+from splitbrain.experiments.tools.ui.table import outcome
+from splitbrain.experiments.tools.ui.table.listing import metrics_among
 
 FILE = """
 name: sizes

@@ -12,10 +12,10 @@ import pytest
 from support.command import ended, refused, splitbrain, start
 
 from splitbrain.benchmarks.ui import answer_s
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.ui import server
-from splitbrain.experiments.ui.app import create_app
-from splitbrain.experiments.ui.guard import HOST, Guard
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.tools.ui import server
+from splitbrain.experiments.tools.ui.app import create_app
+from splitbrain.experiments.tools.ui.guard import HOST, Guard
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import json
 import pytest
 from support.command import splitbrain, write
 
-from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.results.store.index import entries
 
 DESIGNS = """
 name: designs

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 from support.command import SMALL, ended, splitbrain, start, write
 
-from splitbrain.experiments.store import checksums
-from splitbrain.experiments.store.index import Entry, entries
-from splitbrain.experiments.ui.rows import rows_of
-from splitbrain.experiments.ui.table import listing
-from splitbrain.experiments.ui.table.ranking import best_value, doubts_about, ranking
+from splitbrain.experiments.results.store import checksums
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.tools.ui.rows import rows_of
+from splitbrain.experiments.tools.ui.table import listing
+from splitbrain.experiments.tools.ui.table.ranking import best_value, doubts_about, ranking
 
 OWN = """
 from pathlib import Path
@@ -141,7 +141,7 @@ def altered(swept_once, monkeypatch):
     runs = sorted(
         entries(swept_once), key=lambda one: (one.variant != "raft", "500us" not in str(one.matrix), one.seed)
     )
-    monkeypatch.setattr("splitbrain.experiments.ui.served.entries", lambda store: runs)
+    monkeypatch.setattr("splitbrain.experiments.tools.ui.served.entries", lambda store: runs)
     return runs
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 BUILT_IN = CATALOG / "raft-vs-dynamo.yaml"
 

@@ -11,12 +11,12 @@ import pytest
 from support.command import ROOT, splitbrain
 from support.interrupted import as_if_never_run
 
-from splitbrain.experiments.defaults import CURRENT
-from splitbrain.experiments.hunt import saved_progress
-from splitbrain.experiments.hunt.swarm import swarm_of
-from splitbrain.experiments.hunt.target import HuntTarget, drawn_for
+from splitbrain.experiments.define.defaults import CURRENT
+from splitbrain.experiments.results.store import find_runs, runs
 from splitbrain.experiments.run.sweep import axis_of, plan_sweep
-from splitbrain.experiments.store import find_runs, runs
+from splitbrain.experiments.tools.search.hunt import saved_progress
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, drawn_for
 
 HERE = Path(__file__).parent
 DEFAULTS = {"4e8ac39": 2, "7b718d8": 3, "8cb6d9d": 4, "90b72ae": 5, "ef2f991": 6}
@@ -108,7 +108,7 @@ def test_a_changed_file_begins_again(store, old, new, tmp_path):
 GROWING = (
     "actors.protocols.raft.settings:RaftKeywordSettings",
     "actors.protocols.dynamo.settings:DynamoSettings",
-    "experiments.workloads.sets:Sets",
+    "experiments.measure.workloads.sets:Sets",
     "chaos.faults.partition:Partition",
 )
 

@@ -11,11 +11,11 @@ from splitbrain.actors.services.distributed.saga import Saga
 from splitbrain.actors.services.distributed.two_phase_commit import TwoPhaseCommit
 from splitbrain.actors.services.rows import RowsService
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
 
 SEEDS = 25
 BESIDE = 8  # seeds of the right code

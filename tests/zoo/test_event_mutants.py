@@ -5,11 +5,11 @@ from support.stores.ledgers import UPGRADE, accounts, cut_off
 
 from splitbrain.benchmarks.hunt import CATALOG
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
 from splitbrain.experiments.run.trial import try_document
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
 
 CAUGHT_BY = {
     ("store", "version-of-the-disk"): "streams of events",

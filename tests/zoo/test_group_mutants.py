@@ -23,9 +23,9 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.actors.state.log import Entry, LogId
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.recording.in_groups import by_group
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.recording.in_groups import by_group
+from splitbrain.experiments.measure.workloads.append import Append
 
 ZOO = MUTANTS["multi-raft"]
 FEW = Append(clients=4, keys=20, rate=40, timeout_ns=2 * SECOND)

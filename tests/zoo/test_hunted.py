@@ -4,10 +4,10 @@ import pytest
 
 from splitbrain.benchmarks.hunt import CATALOG, HUNTED, HuntResult, summed
 from splitbrain.chaos.zoo import huntable
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
 
 EASY = [("raft", "half-is-majority"), ("raft", "commit-goes-back"), ("dynamo", "context-dropped")]
 PATIENCE = 40  # runs

@@ -38,10 +38,10 @@ from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.remove_node import RemoveNode
 from splitbrain.chaos.zoo import MUTANTS, dynamo_members
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.experiments.checkers.internal.commands import commands
-from splitbrain.experiments.checkers.internal.membership import detections
-from splitbrain.experiments.recording import Observed, of_kinds
-from splitbrain.experiments.workloads.siblings import Siblings
+from splitbrain.experiments.measure.checkers.internal.commands import commands
+from splitbrain.experiments.measure.checkers.internal.membership import detections
+from splitbrain.experiments.measure.recording import Observed, of_kinds
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 
 ZOO = dynamo_members.MEMBERS
 

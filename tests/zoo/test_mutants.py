@@ -15,9 +15,9 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.chaos.zoo.needs import NEEDS
 from splitbrain.chaos.zoo.raft_elections import VoteNotPersisted
+from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.experiments.define.spec.warning_checks import idle_mutant
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.warning_checks import idle_mutant
 
 LONG_CUTS = Climate(("isolate", "halves"), faults=8, longest_ns=1500 * MS, rtt_ns=2 * MS)
 CUTS_AND_CRASHES = Climate(("isolate", "crash"), faults=8, longest_ns=1500 * MS, rtt_ns=2 * MS)

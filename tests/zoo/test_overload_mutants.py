@@ -16,7 +16,7 @@ from splitbrain.actors.services.web import Web
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Retry
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.workloads.calls import Calls
+from splitbrain.experiments.measure.workloads.calls import Calls
 
 
 def write(service: Any, process: int, left_ns: int = 10 * SECOND) -> None:

@@ -12,9 +12,9 @@ from splitbrain.actors.services.transactions.transactions import Transactions
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Retry
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.workloads.flash_sale import FlashSale
-from splitbrain.experiments.workloads.transactions import ListAppend, Predicate
+from splitbrain.experiments.measure.metrics import METRICS, Sample
+from splitbrain.experiments.measure.workloads.flash_sale import FlashSale
+from splitbrain.experiments.measure.workloads.transactions import ListAppend, Predicate
 
 ZOO = MUTANTS["transactions"]
 SEEDS = 5

@@ -26,8 +26,8 @@ from splitbrain.experiments.compare.rows import is_identical, measured, metric_n
 from splitbrain.experiments.compare.seeds import BySeed, values_of
 from splitbrain.experiments.compare.sides import Matched, is_closed_loop
 from splitbrain.experiments.compare.unconfirmed import EACH_SHARE
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import metric_definition
 
 ALPHA = 0.004  # of each family: small, since the other metrics may use up their 5%. Five seeds can reach 0.002
 LARGE = 0.5  # levels between the sides' ranges, from which a change counts without a t test

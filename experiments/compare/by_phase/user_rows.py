@@ -9,8 +9,8 @@ from splitbrain.experiments.compare.by_phase.groups import FLOORS, LEAST_LATENCY
 from splitbrain.experiments.compare.by_phase.users import PhaseUsers, users_text
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.over_seeds import OverSeeds
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds
 
 Values: TypeAlias = dict[PhaseUsers, Mapping[str, OverSeeds]]  # group -> the letter of a side -> its value
 Changes: TypeAlias = Mapping[tuple[str, str], MetricRow]  # by the metric's name and the side's letter

@@ -10,9 +10,9 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.rows import metric_names
 from splitbrain.experiments.compare.seeds import BySeed, values_of
 from splitbrain.experiments.compare.sides import Matched, is_closed_loop
-from splitbrain.experiments.metrics.phases import STEADY
-from splitbrain.experiments.over_seeds import OverSeeds
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.measure.metrics.phases import STEADY
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.store import StoredRun
 
 LEAST_ANSWERED = 0.99  # a steady state with less is shown even if the sides are alike
 

@@ -4,8 +4,8 @@ from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.metrics.phases import STEADY, phase_of
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.phases import STEADY, phase_of
 
 LATENCIES = ("latency_p50_ms", "latency_p99_ms")
 BY_TIME = ("uptime", "throughput_ops_s", "longest_outage_ms")  # what judges a closed loop

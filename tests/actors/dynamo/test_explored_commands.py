@@ -3,11 +3,11 @@
 import pytest
 from support.dynamo.operated_ring import ring_file
 
-from splitbrain.experiments.explore.fixed_space import FixedTimeSpace
-from splitbrain.experiments.explore.search import Limits, Search
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.orders.run import OrderRun
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
+from splitbrain.experiments.tools.search.explore.fixed_space import FixedTimeSpace
+from splitbrain.experiments.tools.search.explore.search import Limits, Search
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.orders.run import OrderRun
 
 REMOVE_EACH_OTHER = "remove n1, remove n2, bury n1 n2, bury n2 n1"
 

@@ -9,9 +9,9 @@ from support.laws.experiment import run
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.operator import CommandDone
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.checkers.internal.commands import commands, undone_commands
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.measure.checkers.internal.commands import commands, undone_commands
+from splitbrain.experiments.measure.recording import of_kinds
 
 NO_OTHER_REPAIR = {"anti_entropy": "none", "read_repair": "none", "hinted_handoff": False, "quorum": "strict"}
 WRITES = {"keys": 100, "phases": [{"for": "2s", "rate": "80/s"}, {"for": "60s", "rate": "0/s"}]}

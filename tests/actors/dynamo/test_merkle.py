@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.actors.state.merkle import FANOUT, Merkle
-from splitbrain.experiments.explore.fingerprint import fingerprint as state_of
+from splitbrain.experiments.tools.search.explore.fingerprint import fingerprint as state_of
 
 CHANGES = st.lists(st.tuples(st.sampled_from([f"k{n}" for n in range(40)]), st.integers(0, 3)), max_size=40)
 

@@ -18,8 +18,8 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVIN
 from splitbrain.actors.protocols.dynamo.messages import Fetch, Fetched, Moved, ReadReplica, ReplicaRead
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.dynamo_moves import MOVES
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.workloads.siblings import Siblings
 
 COLLECTED = {"tombstone_grace_ns": 1000 * MS, "hint_lifetime_ns": 700 * MS}
 

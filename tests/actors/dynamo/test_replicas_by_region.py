@@ -11,8 +11,8 @@ from splitbrain.actors.events.replicas import Hinted
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.state.ring import Member, Ring
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec import InvalidFile
 
 REGION = st.sampled_from("abc")
 

@@ -14,8 +14,8 @@ from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import LEFT, NORMAL, Exchange, Rumour
 from splitbrain.actors.protocols.dynamo.messages import ReadReplica, ReplicaRead
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.checkers.internal.commands import commands
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.checkers.internal.commands import commands
+from splitbrain.experiments.measure.recording import of_kinds
 
 
 @pytest.mark.long

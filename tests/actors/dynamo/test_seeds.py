@@ -20,9 +20,9 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.zones import whole_regions
 from splitbrain.chaos.zoo.dynamo_members import TrustsOldRing
 from splitbrain.cluster.engine.tcp_transport import TcpTransport
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.workloads.siblings import Siblings
 
 SEEDS = ("n1", "n2", "n3")
 CASSANDRA = {"like": "cassandra", "racks": 3}

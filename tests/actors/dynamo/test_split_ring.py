@@ -13,9 +13,9 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import LEFT, NORMAL, E
 from splitbrain.actors.protocols.dynamo.messages import Answer, Put
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.checkers.internal.commands import commands
+from splitbrain.experiments.measure.checkers.internal.commands import commands
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.workloads.siblings import Siblings
 
 ZOO = MUTANTS["dynamo"]
 FEW = Siblings(clients=2, rate=8.0, keys=24, timeout_ns=SECOND, settle_ns=4 * SECOND)

@@ -18,8 +18,8 @@ from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.experiments.checkers.internal.membership import detections, membership
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal.membership import detections, membership
+from splitbrain.experiments.measure.recording import Observed
 
 PERIOD_NS = 200 * MS
 FAST = SwimSettings(probe_every_ns=PERIOD_NS, probe_timeout_ns=60 * MS)

@@ -13,12 +13,12 @@ from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
 from splitbrain.actors.protocols.multi_raft.ranges import HASH_SPACE, first_ranges
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.recording.in_groups import by_group
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.recording.in_groups import by_group
+from splitbrain.experiments.measure.workloads.append import Append
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.workloads.append import Append
 
 FILE = {
     "name": "groups",

@@ -20,7 +20,7 @@ from splitbrain.actors.state.snapshot import Snapshot
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import DiskFailed, NodeStarted, NodeStopped
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.measure.workloads.append import Append
 
 COMPACTING = msgspec.structs.replace(RAFT, snapshot_every=20, trailing=5, chunk=4)
 

@@ -10,8 +10,8 @@ from support.raft.walk import FLAVOURS, Choose, Walk
 from splitbrain.actors.protocols.raft.messages import ForceQuorum, Reconfigure, TransferLeadership
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.recording import Observed
 
 SERVERS = 6  # the last one begins outside
 STEPS = 150

@@ -11,7 +11,7 @@ from support.raft.etcd_cases import (
 )
 
 from splitbrain.actors.events.logs import MembersChanged
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 
 
 def model(**settings):

@@ -9,7 +9,7 @@ from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 REGIONS = ("us-east-1", "eu-west-1", "eu-west-1")
 

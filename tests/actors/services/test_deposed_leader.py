@@ -1,7 +1,7 @@
 """A replicated service ends with its server's leadership, and so do its open calls."""
 
 from splitbrain.actors.history import CallBegan, CallEnded
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 

@@ -8,10 +8,10 @@ from msgspec.structs import replace
 from splitbrain.actors.services.log.sender import Sender
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.engines import IgnoresIncarnations
-from splitbrain.experiments.checkers.messages.log import MESSAGES
-from splitbrain.experiments.checkers.table import CHECKERS
-from splitbrain.experiments.plan.actors import with_plan
-from splitbrain.experiments.recording.services import by_service
+from splitbrain.experiments.define.plan.actors import with_plan
+from splitbrain.experiments.measure.checkers.messages.log import MESSAGES
+from splitbrain.experiments.measure.checkers.table import CHECKERS
+from splitbrain.experiments.measure.recording.services import by_service
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
 

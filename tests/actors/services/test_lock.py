@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
 from splitbrain.experiments.run.trial import try_document
 from splitbrain.nodes import MS, SECOND, Refused
 

@@ -10,8 +10,8 @@ from splitbrain.actors.services.transactions.transactions import Transactions
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Retry
 from splitbrain.cluster.models.link_rule import LinkRule
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.workloads.transactions import ListAppend, Predicate
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.workloads.transactions import ListAppend, Predicate
 
 SHARED = {"clients": 8, "roll_back": 0.1, "timeout_ns": 200 * MS, "retry_pause_ns": 10 * MS}
 LOADS = (ListAppend(keys=3, longest=5, **SHARED), Predicate(keys=4, longest=5, **SHARED))

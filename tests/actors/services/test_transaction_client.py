@@ -7,7 +7,7 @@ from splitbrain.actors.client import ClientSettings, Redirect, Reply, Request
 from splitbrain.actors.services.transactions.client import TransactionClient
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Retry
-from splitbrain.experiments.workloads.transactions import ListAppend
+from splitbrain.experiments.measure.workloads.transactions import ListAppend
 
 
 @pytest.mark.parametrize("refuses", [False, True])

@@ -16,9 +16,9 @@ from splitbrain.actors.services.transactions.settings import TransactionSettings
 from splitbrain.actors.services.transactions.versions import Versions
 from splitbrain.actors.settings import MS
 from splitbrain.actors.workload import Retry
-from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.workloads.transactions import ListAppend, Predicate, ReadWriteRegister
+from splitbrain.experiments.measure.metrics import METRICS, Sample
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.workloads.transactions import ListAppend, Predicate, ReadWriteRegister
 
 SHARED = {"clients": 8, "roll_back": 0.1, "timeout_ns": 200 * MS}
 LOADS = (

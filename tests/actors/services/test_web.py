@@ -12,7 +12,7 @@ from splitbrain.actors.services.cache import Cache, CacheSettings
 from splitbrain.actors.services.database import Database, DatabaseSettings
 from splitbrain.actors.services.web import CURES, Web, WebSettings
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 SERVERS = 5
 READS = Register(clients=200, rate=1000, keys=1, mix={"read": 1.0}, timeout_ns=SECOND)

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.problem import InvalidFile
 
 STORE = """\
 import dataclasses, datetime

@@ -10,18 +10,18 @@ from msgspec.structs import replace
 
 import splitbrain
 from splitbrain.cluster.fabric import FabricResult
-from splitbrain.experiments.explore.exploring import explore
-from splitbrain.experiments.explore.search import Limits
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import hunt, target_in
-from splitbrain.experiments.hunt.orders import OrderSearch, SeedWatch
-from splitbrain.experiments.hunt.swarm import swarm_of
+from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.shared_state import private_document, repeated, with_repetition
 from splitbrain.experiments.run.trial import CRASHED, plan_of, try_document, try_plan
-from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.testing.failures import failure_of
+from splitbrain.experiments.tools.search.explore.exploring import explore
+from splitbrain.experiments.tools.search.explore.search import Limits
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import hunt, target_in
+from splitbrain.experiments.tools.search.hunt.orders import OrderSearch, SeedWatch
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of
+from splitbrain.experiments.tools.testing.failures import failure_of
 
 SYSTEM = """\
 import collections, dataclasses, enum, functools, itertools, logging, queue, random, re, threading

@@ -13,7 +13,7 @@ from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.observer import Observer
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.testing.settings import settings_of
+from splitbrain.experiments.tools.testing.settings import settings_of
 
 CLASSES = """\
 from splitbrain.nodes import Actor, Message, Reply, Request, Service
@@ -268,7 +268,7 @@ def test_every_command_names_the_same_line(name, tmp_path, monkeypatch):
     monkeypatch.setattr("splitbrain.experiments.run.trial.MOST_BULKS", 12)  # below the limit, as without this test
     monkeypatch.setattr("splitbrain.cluster.sim.loop.UNLIMITED_BULKS", 1)
     monkeypatch.setattr(step_limits, "MOST_STEPS", 2_000)
-    monkeypatch.setattr("splitbrain.experiments.hunt.kinds.confirmed", lambda finding: finding)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.hunt.kinds.confirmed", lambda finding: finding)
     line = f"mine.py:{line_of(name)}"
     for verb, code, options in ("run", 2, ()), ("hunt", 1, ("--runs", "3", "--jobs", "1")), ("explore", 1, ()):
         result = command(tmp_path, verb, name, *options)

@@ -9,7 +9,7 @@ import pytest
 from support.command import splitbrain as command
 
 import splitbrain
-from splitbrain.experiments.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
 
 SYSTEM = """\
 import asyncio, signal, sqlite3, sys, threading, time

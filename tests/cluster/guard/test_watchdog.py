@@ -10,14 +10,14 @@ import pytest
 import splitbrain
 from splitbrain.cluster.engine import drive
 from splitbrain.cluster.guard import watchdog
-from splitbrain.experiments.cli.hunt_problems import problems_of
-from splitbrain.experiments.explore import exploring
-from splitbrain.experiments.explore.search import Limits
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.hunt import hunting, search, stopped
-from splitbrain.experiments.hunt.real_runs import RealRuns
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.store import runs
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.results.store import runs
+from splitbrain.experiments.tools.search.explore import exploring
+from splitbrain.experiments.tools.search.explore.search import Limits
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.hunt import hunting, search, stopped
+from splitbrain.experiments.tools.search.hunt.hunt_problems import problems_of
+from splitbrain.experiments.tools.search.hunt.real_runs import RealRuns
 
 pytestmark = pytest.mark.timeout(60)
 

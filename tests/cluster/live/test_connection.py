@@ -10,8 +10,8 @@ import pytest
 import ray
 
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.live import connection
-from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+from splitbrain.cluster.ray_fabric import connection
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
 
 @pytest.fixture

@@ -16,9 +16,9 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import ActorSpec, FabricError, FabricResult, Setup
 from splitbrain.cluster.journal import FaultHealed
-from splitbrain.cluster.live import fabric
-from splitbrain.cluster.live.startup import cluster_start
-from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+from splitbrain.cluster.ray_fabric import fabric
+from splitbrain.cluster.ray_fabric.startup import cluster_start
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
 pytestmark = pytest.mark.ray
 

@@ -18,8 +18,8 @@ from support.requirements import skip_without
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.node import Actor
-from splitbrain.cluster.live.hosts import file_disk
-from splitbrain.cluster.live.hosts.file_disk import ROOM_BYTES, FileDisk, Written, images, void
+from splitbrain.cluster.ray_fabric.hosts import file_disk
+from splitbrain.cluster.ray_fabric.hosts.file_disk import ROOM_BYTES, FileDisk, Written, images, void
 
 
 class Counting(Actor):

@@ -35,16 +35,16 @@ from splitbrain.cluster.engine.flight import (
 )
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
-from splitbrain.cluster.live.fabric import run
-from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
-from splitbrain.cluster.live.hosts.recorded_loop import RecordedLoop
-from splitbrain.cluster.live.socket import LOOPBACK, Inbox, new_keys
 from splitbrain.cluster.models.node_impairments import NodeImpairments
+from splitbrain.cluster.ray_fabric.fabric import run
+from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.ray_fabric.hosts.recorded_loop import RecordedLoop
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, Inbox, new_keys
 from splitbrain.cluster.sim.flight_replay import FlightLoop, ReplayDiverged
-from splitbrain.experiments.cli.replay import replay_command
+from splitbrain.experiments.cli.tools.replay import replay_command
+from splitbrain.experiments.results.store import create
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store import create
 
 CLIENT = 3
 

@@ -13,8 +13,8 @@ from ray._private import services
 from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
-from splitbrain.cluster.live.startup import lean_start
-from splitbrain.cluster.live.startup.fork_server import CLIENT, fork_server
+from splitbrain.cluster.ray_fabric.startup import lean_start
+from splitbrain.cluster.ray_fabric.startup.fork_server import CLIENT, fork_server
 from splitbrain.cluster.user_class import Source
 
 pytestmark = skip_without("linux")

@@ -26,15 +26,15 @@ from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.fabric import ActorSpec, Setup
 from splitbrain.cluster.journal import FaultTouched, NodeResumed, Steered, Traffic
-from splitbrain.cluster.live import fabric, socket
-from splitbrain.cluster.live.hosts import host_loop
-from splitbrain.cluster.live.hosts.event_forwarder import COPY_HEADER
-from splitbrain.cluster.live.hosts.file_disk import FileDisk
-from splitbrain.cluster.live.hosts.host_loop import HostLoop
-from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
-from splitbrain.cluster.live.hosts.steered_loop import SteeredLoop
-from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Keys, Outbox, new_keys
 from splitbrain.cluster.models.cpu import CpuModel
+from splitbrain.cluster.ray_fabric import fabric, socket
+from splitbrain.cluster.ray_fabric.hosts import host_loop
+from splitbrain.cluster.ray_fabric.hosts.event_forwarder import COPY_HEADER
+from splitbrain.cluster.ray_fabric.hosts.file_disk import FileDisk
+from splitbrain.cluster.ray_fabric.hosts.host_loop import HostLoop
+from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.ray_fabric.hosts.steered_loop import SteeredLoop
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, Inbox, Keys, Outbox, new_keys
 from splitbrain.cluster.sim.script import script_of
 
 SETUP = small_setup([ActorSpec(Beacon, Settings())] * 2, duration_ns=SECOND)

@@ -9,10 +9,10 @@ import zmq
 from support.waiting import until
 
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.cluster.live import host_monitor
-from splitbrain.cluster.live.host_monitor import HostMonitor
-from splitbrain.cluster.live.offset import ClockServer, Offset
-from splitbrain.cluster.live.socket import LOOPBACK, Keys, new_keys
+from splitbrain.cluster.ray_fabric import host_monitor
+from splitbrain.cluster.ray_fabric.host_monitor import HostMonitor
+from splitbrain.cluster.ray_fabric.offset import ClockServer, Offset
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, Keys, new_keys
 
 HERE = Offset(0, 0)
 

@@ -5,7 +5,7 @@ from functools import partial
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.cluster.live.hosts.in_order import InOrder
+from splitbrain.cluster.ray_fabric.hosts.in_order import InOrder
 
 
 @given(st.permutations(range(8)))

@@ -10,8 +10,8 @@ from support.requirements import skip_without
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.settings import MS
-from splitbrain.cluster.live.hosts import lag_meter
-from splitbrain.cluster.live.hosts.lag_meter import LagMeter
+from splitbrain.cluster.ray_fabric.hosts import lag_meter
+from splitbrain.cluster.ray_fabric.hosts.lag_meter import LagMeter
 
 ZEROMQ, DISK, OTHER = 1, 2, 3
 
@@ -71,7 +71,7 @@ def test_without_the_kernels_counts_a_late_wake_up_still_shows(tmp_path, monkeyp
 
 CROWDED = """
 import os, time
-from splitbrain.cluster.live.hosts.lag_meter import LagMeter
+from splitbrain.cluster.ray_fabric.hosts.lag_meter import LagMeter
 
 def compute():
     end_s = time.process_time() + 0.1

@@ -12,8 +12,8 @@ from support.fabrics.witnesses import Beacon
 
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.fabric import ActorSpec, FabricError
-from splitbrain.cluster.live.coordination.placement import MOST_HOSTS, options_of, spread, survey
-from splitbrain.experiments.plan.parameters import parameters_of
+from splitbrain.cluster.ray_fabric.coordination.placement import MOST_HOSTS, options_of, spread, survey
+from splitbrain.experiments.define.plan.parameters import parameters_of
 from splitbrain.experiments.run.trial import plan_of
 
 SPEC = ActorSpec(Beacon, Settings())

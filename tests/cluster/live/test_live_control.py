@@ -8,8 +8,8 @@ from support.fabrics.scenario import small_setup
 
 from splitbrain.actors.real.redis import Redis
 from splitbrain.cluster.fabric import ActorSpec
-from splitbrain.cluster.live.coordination.control import LiveControl
 from splitbrain.cluster.models.power_cut import PowerCut
+from splitbrain.cluster.ray_fabric.coordination.control import LiveControl
 from splitbrain.cluster.real_primitives import UnsupportedPrimitive
 
 CUT = PowerCut(None, ())

@@ -7,8 +7,8 @@ import pytest
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodeStopped
-from splitbrain.cluster.live.coordination.losses import Losses
-from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS, SILENT_AFTER_NS
+from splitbrain.cluster.ray_fabric.coordination.losses import Losses
+from splitbrain.cluster.ray_fabric.host_monitor import AWAY_AFTER_NS, SILENT_AFTER_NS
 from splitbrain.cluster.topology import Topology
 
 

@@ -9,13 +9,13 @@ import pytest
 
 SCHEDULE = Path("/proc/self/sched")
 ASK = (
-    "from splitbrain.cluster.live.hosts.low_latency import tune_for_latency; "
+    "from splitbrain.cluster.ray_fabric.hosts.low_latency import tune_for_latency; "
     "tune_for_latency(); print(open('/proc/self/sched').read())"
 )
 ASK_WITH_A_SOCKET = """
 import time, zmq
 from pathlib import Path
-from splitbrain.cluster.live.hosts.low_latency import tune_for_latency
+from splitbrain.cluster.ray_fabric.hosts.low_latency import tune_for_latency
 socket = zmq.Context().socket(zmq.PULL)
 threads = []
 while not threads:  # until ZeroMQ's thread has named itself

@@ -5,7 +5,7 @@ import sys
 
 PRELUDE = """
 import os, resource, zmq
-from splitbrain.cluster.live.socket import Inbox, Outbox, allow_connections, new_keys
+from splitbrain.cluster.ray_fabric.socket import Inbox, Outbox, allow_connections, new_keys
 """
 
 

@@ -18,8 +18,8 @@ from support.waiting import PATIENCE_S
 
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.fabric import ActorSpec, Setup
-from splitbrain.cluster.live.coordination.placement import lay_out
-from splitbrain.cluster.live.socket import LOOPBACK
+from splitbrain.cluster.ray_fabric.coordination.placement import lay_out
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK
 
 ROOT = Path(__file__).parents[3]
 N3 = 2  # whose region's raylet is killed

@@ -13,7 +13,7 @@ from support.fabrics.witnesses import Beacon
 
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.fabric import ActorSpec, FabricError, Setup
-from splitbrain.cluster.live.memory import refuse_too_large
+from splitbrain.cluster.ray_fabric.memory import refuse_too_large
 
 
 def setup_of(nodes: int, density: int) -> Setup:

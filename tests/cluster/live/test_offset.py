@@ -8,8 +8,8 @@ import zmq
 from support.fabrics.ipv6 import skip_without_ipv6
 
 from splitbrain.actors.settings import MS
-from splitbrain.cluster.live.offset import ClockProbe, ClockServer, Offset
-from splitbrain.cluster.live.socket import LOOPBACK, new_keys
+from splitbrain.cluster.ray_fabric.offset import ClockProbe, ClockServer, Offset
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 
 
 @pytest.fixture

@@ -21,11 +21,11 @@ AS_A_HOST = """
 import time
 from pathlib import Path
 from random import Random
-import splitbrain.cluster.live.coordination.coordinator
+import splitbrain.cluster.ray_fabric.coordination.coordinator
 from splitbrain.cluster.available_cores import cores
-from splitbrain.cluster.live.hosts.file_disk import FileDisk
-from splitbrain.cluster.live.hosts.low_latency import tune_for_latency
-from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Outbox, Waker, listen, new_keys
+from splitbrain.cluster.ray_fabric.hosts.file_disk import FileDisk
+from splitbrain.cluster.ray_fabric.hosts.low_latency import tune_for_latency
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, Inbox, Outbox, Waker, listen, new_keys
 
 tune_for_latency()
 assert cores() >= 1

@@ -5,13 +5,13 @@ import subprocess
 import sys
 from pathlib import Path
 
-from splitbrain.cluster.live.payload import pack
+from splitbrain.cluster.ray_fabric.payload import pack
 from splitbrain.cluster.user_class import load_class
 
 OWN = "import beside_it\nfrom near_it.by import WORD\n\nclass Own:\n    said = beside_it.WORD + WORD\n"
 OPEN = """
 import inspect, pickle, sys
-from splitbrain.cluster.live.payload import unpack
+from splitbrain.cluster.ray_fabric.payload import unpack
 from splitbrain.cluster.user_class import load_class
 
 kind, place = unpack(pickle.loads(sys.stdin.buffer.read()))
@@ -19,7 +19,7 @@ print(kind.said, load_class(place) is kind, len(inspect.getsource(kind).splitlin
 """
 PASS_ON = """
 import pickle, sys
-from splitbrain.cluster.live.payload import pack, unpack
+from splitbrain.cluster.ray_fabric.payload import pack, unpack
 
 sys.stdout.buffer.write(pickle.dumps(pack(unpack(pickle.loads(sys.stdin.buffer.read())))))
 """

@@ -16,10 +16,10 @@ from splitbrain.actors.real.events import PowerLost, ShellEnded
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.journal import NodePaused, NodeStarted
-from splitbrain.cluster.live.hosts.host import Host
-from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
-from splitbrain.cluster.live.socket import LOOPBACK, new_keys
 from splitbrain.cluster.models.power_cut import PowerCut
+from splitbrain.cluster.ray_fabric.hosts.host import Host
+from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of
 
@@ -44,7 +44,7 @@ FILE = {
 @pytest.fixture
 def run(tmp_path, monkeypatch):
     """A host of two servers, without Ray. The first has lost its power, and the undo waits for `may_undo`."""
-    from splitbrain.cluster.live.hosts import container_loop, hosted_node  # they need Linux
+    from splitbrain.cluster.ray_fabric.hosts import container_loop, hosted_node  # they need Linux
 
     def slow_cut(cut_power, *arguments, **options):
         is_undoing.set()
@@ -54,7 +54,7 @@ def run(tmp_path, monkeypatch):
         return cut_power(*arguments, **options)
 
     monkeypatch.setattr(hosted_node, "cut_power", partial(slow_cut, hosted_node.cut_power))
-    monkeypatch.setattr("splitbrain.cluster.live.hosts.host_loop.tune_for_latency", lambda: None)
+    monkeypatch.setattr("splitbrain.cluster.ray_fabric.hosts.host_loop.tune_for_latency", lambda: None)
     (tmp_path / "data").mkdir()
     (tmp_path / "own.py").write_text(CLIENT)
     file = FILE | {"system": {"server": {"run": "sleep 600", "client": f"{tmp_path}/own.py:Client"}}}

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from splitbrain.cluster.live.startup.process_state import restoring_process
+from splitbrain.cluster.ray_fabric.startup.process_state import restoring_process
 
 
 def test_relative_paths_work_after_the_working_folder_was_replaced(tmp_path, monkeypatch):

@@ -23,7 +23,7 @@ from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.history import Invoke
 from splitbrain.cluster.journal import FaultHealed, FaultInjected
-from splitbrain.cluster.live.socket import LOOPBACK
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK
 
 pytestmark = [pytest.mark.ray, skip_without("linux")]
 ROOT = Path(__file__).parents[3]

@@ -13,9 +13,9 @@ from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
 from splitbrain.cluster.fabric import ActorSpec, DiskModel
-from splitbrain.cluster.live.hosts.host_loop import HostLoop, HostTurn
-from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
-from splitbrain.cluster.live.socket import LOOPBACK, new_keys
+from splitbrain.cluster.ray_fabric.hosts.host_loop import HostLoop, HostTurn
+from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 
 COMMITS = 50
 LEADER, CLIENT = 0, 3

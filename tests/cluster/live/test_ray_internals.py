@@ -14,8 +14,8 @@ from ray._private import node, ray_constants, services, utils, worker
 from ray.runtime_env.runtime_env import _merge_runtime_env
 
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live.startup import cluster_start, join_errors, lean_start
-from splitbrain.cluster.live.startup.cluster_start import ray_cluster
+from splitbrain.cluster.ray_fabric.startup import cluster_start, join_errors, lean_start
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
 
 LEAN = [(services, lean_start.AGENT_COMMAND), (services, lean_start.WORKER_FLAGS)]
 LEAN += [(node.Node, method) for method in lean_start.NOT_NEEDED]

@@ -17,10 +17,10 @@ from splitbrain.actors.real.events import Answering, ProcessExited, ServerNotRea
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import DiskCallAffected, NodeStarted, RestartAwaited
 from splitbrain.cluster.journal_reader import read_journal
-from splitbrain.cluster.live.hosts.host import Host
-from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
-from splitbrain.cluster.live.socket import LOOPBACK, new_keys
 from splitbrain.cluster.models.node_impairments import HEALTHY, NodeImpairments
+from splitbrain.cluster.ray_fabric.hosts.host import Host
+from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of
 
@@ -37,13 +37,13 @@ FILE = {
 
 @pytest.fixture(autouse=True)
 def untuned(monkeypatch):
-    monkeypatch.setattr("splitbrain.cluster.live.hosts.host_loop.tune_for_latency", lambda: None)
+    monkeypatch.setattr("splitbrain.cluster.ray_fabric.hosts.host_loop.tune_for_latency", lambda: None)
 
 
 @contextmanager
 def hosted(folder, **settings):
     """A host of one server, which is ready once its folder has the file `up`. Afterwards it has its `entries`."""
-    from splitbrain.cluster.live.hosts.container_loop import ContainerLoop  # it needs Linux
+    from splitbrain.cluster.ray_fabric.hosts.container_loop import ContainerLoop  # it needs Linux
 
     (folder / "data").mkdir()
     (folder / "own.py").write_text(CLIENT)

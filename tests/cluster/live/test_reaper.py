@@ -11,8 +11,8 @@ import pytest
 from support.requirements import skip_without
 from support.waiting import PATIENCE_S
 
-from splitbrain.cluster.live.startup import reaper as reaper_module
-from splitbrain.cluster.live.startup.reaper import MARK, dismiss, processes_of, start_reaper
+from splitbrain.cluster.ray_fabric.startup import reaper as reaper_module
+from splitbrain.cluster.ray_fabric.startup.reaper import MARK, dismiss, processes_of, start_reaper
 
 
 @pytest.fixture

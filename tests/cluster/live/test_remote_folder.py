@@ -11,7 +11,7 @@ from support.waiting import PATIENCE_S, until
 LIVE = """
 import sys
 from pathlib import Path
-from splitbrain.cluster.live.hosts.remote_folder import hold_folder, leave
+from splitbrain.cluster.ray_fabric.hosts.remote_folder import hold_folder, leave
 hold_folder(Path(sys.argv[1]), sys.argv[2])
 print("here", flush=True)
 if sys.stdin.readline():

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.cluster.live import reservation
-from splitbrain.cluster.live.reservation import SERVERS_PER_CORE, Machine, choose
+from splitbrain.cluster.ray_fabric import reservation
+from splitbrain.cluster.ray_fabric.reservation import SERVERS_PER_CORE, Machine, choose
 from splitbrain.cluster.topology import Topology
 
 

@@ -11,10 +11,10 @@ from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.restart import Restart
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, NodeStarted
-from splitbrain.cluster.live.coordination.restarts import Restarts
+from splitbrain.cluster.ray_fabric.coordination.restarts import Restarts
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.store import runs
-from splitbrain.experiments.store.recorded import recording_of
+from splitbrain.experiments.results.store import runs
+from splitbrain.experiments.results.store.recorded import recording_of
 
 SLOW_IMPORT = """
 import time

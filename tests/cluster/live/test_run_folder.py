@@ -8,11 +8,11 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live.coordination import fleet
-from splitbrain.cluster.live.coordination.host_slot import HostSlot
-from splitbrain.cluster.live.coordination.whole_journals import check_whole, written_sizes
-from splitbrain.cluster.live.hosts.event_forwarder import FLIGHT, JOURNAL, LOG, copied_path
-from splitbrain.cluster.live.run_folder import CHUNK_BYTES, read_chunks, write_blocks
+from splitbrain.cluster.ray_fabric.coordination import fleet
+from splitbrain.cluster.ray_fabric.coordination.host_slot import HostSlot
+from splitbrain.cluster.ray_fabric.coordination.whole_journals import check_whole, written_sizes
+from splitbrain.cluster.ray_fabric.hosts.event_forwarder import FLIGHT, JOURNAL, LOG, copied_path
+from splitbrain.cluster.ray_fabric.run_folder import CHUNK_BYTES, read_chunks, write_blocks
 
 
 def write(folder, files):

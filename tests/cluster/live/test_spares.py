@@ -17,8 +17,8 @@ from splitbrain.chaos.faults.region_outage import RegionOutage
 from splitbrain.chaos.faults.restart_loop import RestartLoop
 from splitbrain.chaos.faults.rolling_restart import RollingRestart
 from splitbrain.chaos.faults.wipe import Wipe
-from splitbrain.cluster.live.coordination.spares import MOST_READY, Demand, Spares, demand_of
-from splitbrain.cluster.live.memory import PROCESS_MB, spares_that_fit
+from splitbrain.cluster.ray_fabric.coordination.spares import MOST_READY, Demand, Spares, demand_of
+from splitbrain.cluster.ray_fabric.memory import PROCESS_MB, spares_that_fit
 from splitbrain.cluster.topology import Topology
 
 FIVE = Topology(("us", "us", "eu", "eu", "eu"), 5)

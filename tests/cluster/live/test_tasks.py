@@ -14,12 +14,12 @@ import pytest
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live import started_tasks, tasks
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.cluster.ray_fabric import started_tasks, tasks
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.results.store import load_recording, runs
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.store import load_recording, runs
 
 FILE = """
 name: tasks

@@ -20,10 +20,10 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal_reader import read_journal
-from splitbrain.cluster.live.hosts.file_disk import FileDisk, images
-from splitbrain.cluster.live.hosts.host_loop import HostLoop
-from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
-from splitbrain.cluster.live.socket import LOOPBACK, new_keys
+from splitbrain.cluster.ray_fabric.hosts.file_disk import FileDisk, images
+from splitbrain.cluster.ray_fabric.hosts.host_loop import HostLoop
+from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 
 COMMITS = 5
 SETTINGS = RaftSettings(election_timeout_ns=(600 * SECOND, 900 * SECOND), parallel_write=True)

@@ -18,8 +18,8 @@ from splitbrain.actors.protocols.dynamo import messages as dynamo
 from splitbrain.actors.protocols.raft import messages as raft
 from splitbrain.actors.request import Command
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.cluster.live.socket import LARGEST_BYTES, Inbox, Keys, Outbox, new_keys
 from splitbrain.cluster.models.codec import MAX_FRAME_BYTES, Codec, MalformedFrame
+from splitbrain.cluster.ray_fabric.socket import LARGEST_BYTES, Inbox, Keys, Outbox, new_keys
 
 
 class Ping(Message, frozen=True):

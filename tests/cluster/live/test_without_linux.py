@@ -8,7 +8,7 @@ import pytest
 import zmq
 from support.command import ended, start, write
 
-from splitbrain.cluster.live import socket
+from splitbrain.cluster.ray_fabric import socket
 
 ELSEWHERE = Path(__file__).parents[2] / "support/fabrics/without_linux"
 ROOT = Path(__file__).parents[3]

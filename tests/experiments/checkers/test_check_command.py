@@ -191,7 +191,7 @@ def test_memory_that_gives_out_is_told_in_one_line(tmp_path: Path, monkeypatch: 
 
 
 OWN = """
-from splitbrain.experiments.checkers.linearizable.models import REFUSED
+from splitbrain.experiments.measure.checkers.linearizable.models import REFUSED
 
 class Toggle:
     functions = ("flip", "look")

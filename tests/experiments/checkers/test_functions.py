@@ -3,9 +3,9 @@
 import pytest
 from support.histories.small import operation
 
-from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.foreign import INVARIANTS, Options, assumed, judge
-from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, UnknownFunction
+from splitbrain.experiments.measure.checkers.columns import columns_of
+from splitbrain.experiments.measure.checkers.foreign import INVARIANTS, Options, assumed, judge
+from splitbrain.experiments.measure.checkers.linearizable.models import MODELS, BadOperation, UnknownFunction
 
 OF_ALL_FUNCTIONS = ("convergence", "unique-ids")  # what is no read is a write; every answer is an identifier
 

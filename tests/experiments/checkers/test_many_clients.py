@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.history.causal_order import Order, contradiction
-from splitbrain.experiments.checkers.history.session_views import suspect_sessions
-from splitbrain.experiments.checkers.history.versions import accesses
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.chains import by_chains
-from splitbrain.experiments.checkers.linearizable.models import KeyValue
-from splitbrain.experiments.checkers.linearizable.models.collections import Set
-from splitbrain.experiments.checkers.linearizable.objects import object_history
-from splitbrain.experiments.checkers.linearizable.search import Limits, Search
+from splitbrain.experiments.measure.checkers.history.causal_order import Order, contradiction
+from splitbrain.experiments.measure.checkers.history.session_views import suspect_sessions
+from splitbrain.experiments.measure.checkers.history.versions import accesses
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.chains import by_chains
+from splitbrain.experiments.measure.checkers.linearizable.models import KeyValue
+from splitbrain.experiments.measure.checkers.linearizable.models.collections import Set
+from splitbrain.experiments.measure.checkers.linearizable.objects import object_history
+from splitbrain.experiments.measure.checkers.linearizable.search import Limits, Search
 
 HISTORIES = 800
 

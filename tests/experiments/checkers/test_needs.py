@@ -8,9 +8,9 @@ from support.histories.long import lengthened
 from support.histories.made import recording
 
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.needs import verdict_of
-from splitbrain.experiments.recording import long_history
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.needs import verdict_of
+from splitbrain.experiments.measure.recording import long_history
 
 
 def a_run(seed: int, count: int = 60):
@@ -34,7 +34,7 @@ def test_what_lies_on_disk_gets_the_verdict_of_what_is_held(name, runs, monkeypa
 
 
 def test_a_history_that_does_not_fit_is_not_begun_with(monkeypatch):
-    monkeypatch.setattr("splitbrain.experiments.checkers.available_memory.may_take_mb", lambda: -1)
+    monkeypatch.setattr("splitbrain.experiments.measure.checkers.available_memory.may_take_mb", lambda: -1)
     with lengthened(a_run(1)) as run:
         verdict = verdict_of("sessions", run)
         assert verdict.valid == "unknown"

@@ -16,11 +16,11 @@ from splitbrain.checks import FinishedRun, MissingData
 from splitbrain.cluster.final_state import final_state
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.own.errors import is_error
-from splitbrain.experiments.checkers.own.functions import own_value, own_verdict
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.recording.meters import meters_of
-from splitbrain.experiments.recording.recording import OwnFunctions
+from splitbrain.experiments.measure.checkers.own.errors import is_error
+from splitbrain.experiments.measure.checkers.own.functions import own_value, own_verdict
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.recording.meters import meters_of
+from splitbrain.experiments.measure.recording.recording import OwnFunctions
 
 
 def recording(*entries):

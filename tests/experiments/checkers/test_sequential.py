@@ -12,10 +12,10 @@ from support.histories.small import operation
 
 import splitbrain
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED, BadOperation
-from splitbrain.experiments.checkers.sequential import checker, search
-from splitbrain.experiments.checkers.sequential.checker import sequential
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED, BadOperation
+from splitbrain.experiments.measure.checkers.sequential import checker, search
+from splitbrain.experiments.measure.checkers.sequential.checker import sequential
 
 
 def after(one: Operation, value: Any) -> list[Any]:

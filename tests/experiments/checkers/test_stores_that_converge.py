@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 import splitbrain
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 SEEDS = (1, 2)
 

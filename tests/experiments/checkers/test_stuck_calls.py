@@ -7,8 +7,8 @@ from splitbrain.actors.history import CallBegan, CallEnded, Operation
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.recording import FaultRecord, Observed, Recording, ServiceInfo
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording, ServiceInfo
 
 END_S = 60
 SERVICES = Topology.of({"front": ["r"], "back": ["r"]}, [("r", "front")])

@@ -18,12 +18,18 @@ from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.actors.real.events import ProcessExited
 from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.cluster.journal import CommandGiven, InvariantBroken
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.internal import raft_order, raft_replay
-from splitbrain.experiments.checkers.verdict import MOST_VIOLATIONS, Verdict
-from splitbrain.experiments.checkers.violation import MOST_CHARACTERS, MOST_ITEMS, OperationRef, Violation, located
-from splitbrain.experiments.judge.schedule import schedule_verdict
-from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.internal import raft_order, raft_replay
+from splitbrain.experiments.measure.checkers.verdict import MOST_VIOLATIONS, Verdict
+from splitbrain.experiments.measure.checkers.violation import (
+    MOST_CHARACTERS,
+    MOST_ITEMS,
+    OperationRef,
+    Violation,
+    located,
+)
+from splitbrain.experiments.measure.recording import Observed, Recording
+from splitbrain.experiments.results.judge.schedule import schedule_verdict
 
 SECOND = 1_000 * MS
 APART_NS = 20 * SECOND  # between two operations or events: longer than any settle time

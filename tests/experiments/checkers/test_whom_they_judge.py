@@ -7,9 +7,9 @@ from support.controls import as_class
 from support.systems import SIMULATED_WORKLOADS
 
 import splitbrain
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 SYSTEMS = {
     "append": "raft",

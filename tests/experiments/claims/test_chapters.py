@@ -6,19 +6,19 @@ import click
 import pytest
 import yaml
 
-from splitbrain.experiments import expect
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.claims.chapter import CHAPTERS, chapter_of
-from splitbrain.experiments.claims.judged import judge_row
-from splitbrain.experiments.claims.opening import cluster
-from splitbrain.experiments.claims.table import CLAIMS
 from splitbrain.experiments.cli import cli
-from splitbrain.experiments.judge.claims import variants_claimed
-from splitbrain.experiments.judge.judge import variants_of
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.plan import plain_text
+from splitbrain.experiments.define.plan import plain_text
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.results.judge.claims import variants_claimed
+from splitbrain.experiments.results.judge.judge import variants_of
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.learn.claims.chapter import CHAPTERS, chapter_of
+from splitbrain.experiments.tools.learn.claims.judged import judge_row
+from splitbrain.experiments.tools.learn.claims.opening import cluster
+from splitbrain.experiments.tools.learn.claims.table import CLAIMS
 
 
 def test_each_claim_has_its_chapter():

@@ -9,12 +9,12 @@ from msgspec import structs
 from support.command import splitbrain
 from support.stores.damage import without_checksums
 
-from splitbrain.experiments.claims.runs import run
-from splitbrain.experiments.claims.table import CLAIMS
+from splitbrain.experiments.define.spec.catalogue import names_of_experiments
+from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run import batch, runner
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.spec.catalogue import names_of_experiments
-from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.tools.learn.claims.runs import run
+from splitbrain.experiments.tools.learn.claims.table import CLAIMS
 
 
 def claimed(name, tmp_path):

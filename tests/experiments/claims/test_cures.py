@@ -4,11 +4,11 @@ import pytest
 import yaml
 from support.command import splitbrain
 
-from splitbrain.experiments.claims.judged import judge_row
-from splitbrain.experiments.claims.runs import run
-from splitbrain.experiments.claims.table import CLAIMS
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.learn.claims.judged import judge_row
+from splitbrain.experiments.tools.learn.claims.runs import run
+from splitbrain.experiments.tools.learn.claims.table import CLAIMS
 
 WITHOUT = {  # claim -> its file's variant with a cure, and that variant with the cure switched off
     "C01": ("strict", {"services.db.transactions.level": "read-committed"}),

@@ -7,11 +7,11 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 
-from splitbrain.experiments.claims.chapter import Bar, Chapter, Chart
-from splitbrain.experiments.claims.judged import JudgedRow
-from splitbrain.experiments.claims.opening import UNCONFIRMED, answer, picture
-from splitbrain.experiments.claims.statement import custom_statement
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.tools.learn.claims.chapter import Bar, Chapter, Chart
+from splitbrain.experiments.tools.learn.claims.judged import JudgedRow
+from splitbrain.experiments.tools.learn.claims.opening import UNCONFIRMED, answer, picture
+from splitbrain.experiments.tools.learn.claims.statement import custom_statement
 
 METRIC = "latency_p50_ms"
 CHAPTER = Chapter(

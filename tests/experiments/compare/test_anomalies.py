@@ -12,11 +12,11 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.harms.items import ITEMS
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.store import find_runs
-from splitbrain.experiments.store.harms import VERSION, Harm, Impact, LateTime
-from splitbrain.experiments.store.summary import LostClient
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.results.harms.items import ITEMS
+from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.store.harms import VERSION, Harm, Impact, LateTime
+from splitbrain.experiments.results.store.summary import LostClient
 
 CHANGED = replace(PLAN, system=replace(PLAN.system, settings={**PLAN.system.settings, "pre_vote": True}))
 NONE = [0] * 5

@@ -7,8 +7,8 @@ from support.command import write
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 
 FILE = """\
 name: clients

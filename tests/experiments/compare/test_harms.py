@@ -18,7 +18,7 @@ from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.stored_tables import table_in_evidence
 from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.compare.view import print_comparison
-from splitbrain.experiments.store.users import load_table
+from splitbrain.experiments.results.store.users import load_table
 
 RAFT = {"cluster": {"nodes": 3}, "system": "raft", "workload": {"register": {"rate": "20/s"}}, "duration": "9s"}
 CRASH = [{"at": "4s", "for": "4s", "crash": {"nodes": "leader"}}]

@@ -8,7 +8,7 @@ from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.experiments.compare.named import sides_named
-from splitbrain.experiments.store import StoreError, find_runs
+from splitbrain.experiments.results.store import StoreError, find_runs
 
 DISK = {"name": "disk", "system": "raft", "workload": {"register": {"rate": "30/s"}}, "duration": "500ms"}
 CHOICES = {"nodes": (1, 2), "fsync": ("1ms", "7ms")}

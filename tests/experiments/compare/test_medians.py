@@ -7,10 +7,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.compared_runs import compared, stored
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import Runs, compare_sides, words
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.text.bad_request import BadRequest
 
 P50 = "latency_p50_ms"
 VALUES = st.sampled_from([0.5, 1, 33, 69, 70, 200])

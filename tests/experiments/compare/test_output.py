@@ -22,8 +22,8 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.picture import COLUMNS, picture
 from splitbrain.experiments.compare.view import print_comparison
-from splitbrain.experiments.report.comparison_page import comparison_page
-from splitbrain.experiments.report.markup import join
+from splitbrain.experiments.views.report.comparison_page import comparison_page
+from splitbrain.experiments.views.report.markup import join
 
 SLOWER = """\
 name: cost

@@ -11,8 +11,8 @@ from splitbrain.experiments.compare import Comparison, Runs, compare_sides, grou
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.view import print_comparison
-from splitbrain.experiments.report.comparison_page import comparison_page
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.views.report.comparison_page import comparison_page
 
 P50 = "latency_p50_ms"
 

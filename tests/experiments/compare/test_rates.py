@@ -17,7 +17,7 @@ from splitbrain.experiments.compare import Comparison, Runs, by_point, compare_s
 from splitbrain.experiments.compare.comparison import CHANGES, MetricRow
 from splitbrain.experiments.compare.estimate import ALPHA
 from splitbrain.experiments.compare.words import SMALL, assessment
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun
 
 Fields = dict[str, Any]  # of a run: its seed, and where it belongs
 

@@ -20,11 +20,11 @@ from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.shown_metrics import COMPARED
 from splitbrain.experiments.compare.stored_tables import classified_table
 from splitbrain.experiments.compare.words import SMALL, assessment
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.results.store import StoredRun, open_run
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.store import StoredRun, open_run
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 

@@ -14,7 +14,7 @@ from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.compare.user_changes import Certainty
-from splitbrain.experiments.recording.span import Span
+from splitbrain.experiments.measure.recording.span import Span
 
 STORES = """\
 from splitbrain.nodes import Refused, Service

@@ -9,13 +9,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.compared_runs import compared, side, stored
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import Runs, compare_sides, words
 from splitbrain.experiments.compare.answer import headline
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
-from splitbrain.experiments.plan import WorkloadPlan
+from splitbrain.experiments.define.plan import WorkloadPlan
+from splitbrain.experiments.text.bad_request import BadRequest
 
 BASE = [100.0, 104.0, 97.0, 101.0, 99.0, 103.0, 98.0, 102.0]
 

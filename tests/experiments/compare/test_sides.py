@@ -7,10 +7,10 @@ import msgspec
 import pytest
 from support.stores.compared_runs import PLAN, stored
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import Runs, by_point, compare_sides, grouped
 from splitbrain.experiments.compare.sides import match
-from splitbrain.experiments.plan import Step, WorkloadPlan
+from splitbrain.experiments.define.plan import Step, WorkloadPlan
+from splitbrain.experiments.text.bad_request import BadRequest
 
 
 def differs(a: dict[str, Any], b: dict[str, Any]) -> dict[str, dict[str, Any]]:

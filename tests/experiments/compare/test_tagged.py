@@ -6,7 +6,7 @@ import pytest
 
 import splitbrain
 from splitbrain.experiments.compare.named import lost_among, sides_named
-from splitbrain.experiments.store.marks import tag
+from splitbrain.experiments.results.store.marks import tag
 
 DISK = {"name": "disk", "system": "raft", "workload": {"register": {"rate": "30/s"}}, "duration": "1s"}
 

@@ -16,10 +16,10 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.view import print_comparison
-from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.report import changes
-from splitbrain.experiments.report.markup import join
-from splitbrain.experiments.report.users_view import users_compared
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.views.report import changes
+from splitbrain.experiments.views.report.markup import join
+from splitbrain.experiments.views.report.users_view import users_compared
 
 FUNCTIONS = ("read", "write")
 HARMS = st.builds(

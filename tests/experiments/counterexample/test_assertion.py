@@ -2,9 +2,9 @@
 
 import pytest
 
-from splitbrain.experiments.counterexample.causal_story import causal_story
-from splitbrain.experiments.counterexample.short_story import MOST_ROWS, short_story
 from splitbrain.experiments.run.trial import plan_of, try_plan
+from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
+from splitbrain.experiments.tools.search.counterexample.short_story import MOST_ROWS, short_story
 
 CODE = """
 from splitbrain.actors.message import NodeId

@@ -6,17 +6,17 @@ from itertools import pairwise, takewhile
 import pytest
 from support.command import SMALL, refused, splitbrain
 
-from splitbrain.experiments.counterexample.causal_story import causal_story
-from splitbrain.experiments.counterexample.step_capture import execution_of
-from splitbrain.experiments.counterexample.story_layout import WIDTH
-from splitbrain.experiments.orders.counterexample import save_order
+from splitbrain.experiments.define.spec.document import parse
+from splitbrain.experiments.define.spec.finding_header import header_of
+from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_plan
-from splitbrain.experiments.spec.document import parse
-from splitbrain.experiments.spec.finding_header import header_of
-from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.teaching.folder import hand_out
-from splitbrain.experiments.teaching.sheet import unfold
+from splitbrain.experiments.tools.learn.teaching.folder import hand_out
+from splitbrain.experiments.tools.learn.teaching.sheet import unfold
+from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
+from splitbrain.experiments.tools.search.counterexample.step_capture import execution_of
+from splitbrain.experiments.tools.search.counterexample.story_layout import WIDTH
+from splitbrain.experiments.tools.search.orders.counterexample import save_order
 
 CODE = """
 from splitbrain.actors.message import Message

@@ -8,10 +8,10 @@ import pytest
 import yaml
 from support.command import splitbrain
 
-from splitbrain.experiments.counterexample import file as counterexample
-from splitbrain.experiments.counterexample.file import keep, marks_of, yaml_of
-from splitbrain.experiments.counterexample.nearest import named, neighbours
 from splitbrain.experiments.run.trial import Trial, try_document
+from splitbrain.experiments.tools.search.counterexample import file as counterexample
+from splitbrain.experiments.tools.search.counterexample.file import keep, marks_of, yaml_of
+from splitbrain.experiments.tools.search.counterexample.nearest import named, neighbours
 
 FAILS: dict[str, Any] = {
     "name": "forgetful",

@@ -6,7 +6,7 @@ from itertools import combinations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.counterexample.shrink.ddmin import fewest
+from splitbrain.experiments.tools.search.counterexample.shrink.ddmin import fewest
 
 ITEMS = list(range(12))
 GROUPS = st.lists(st.sets(st.sampled_from(ITEMS), min_size=1, max_size=4), min_size=1, max_size=3)

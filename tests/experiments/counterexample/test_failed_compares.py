@@ -3,8 +3,8 @@
 import pytest
 
 from splitbrain.actors.history import Return
-from splitbrain.experiments.counterexample.step_words import outcome_text
-from splitbrain.experiments.counterexample.value_words import ValueWords
+from splitbrain.experiments.tools.search.counterexample.step_words import outcome_text
+from splitbrain.experiments.tools.search.counterexample.value_words import ValueWords
 
 
 @pytest.mark.parametrize(

@@ -12,12 +12,12 @@ from support.releases import FINDINGS, RELEASED
 from support.toolchains import needs_stepper
 
 import splitbrain as library
-from splitbrain.experiments.counterexample.finding import finding_text, write_finding, written_by
-from splitbrain.experiments.debugger.session import Played
-from splitbrain.experiments.recording import FaultRecord
-from splitbrain.experiments.spec.finding_header import Header, header_of
-from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.spec.relative_paths import locate
+from splitbrain.experiments.define.spec.finding_header import Header, header_of
+from splitbrain.experiments.define.spec.load import read_extended
+from splitbrain.experiments.define.spec.relative_paths import locate
+from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.tools.debug.debugger.session import Played
+from splitbrain.experiments.tools.search.counterexample.finding import finding_text, write_finding, written_by
 
 DESIGN = """
 from splitbrain.faults import Fault, Injected, LinkRule

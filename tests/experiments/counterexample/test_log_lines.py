@@ -3,7 +3,13 @@
 import pytest
 
 from splitbrain.cluster.processes.logs import excerpt
-from splitbrain.experiments.counterexample.log_lines import LONGEST, MOST_LINES, LogLine, plain_text, telling_lines
+from splitbrain.experiments.tools.search.counterexample.log_lines import (
+    LONGEST,
+    MOST_LINES,
+    LogLine,
+    plain_text,
+    telling_lines,
+)
 
 
 @pytest.mark.parametrize(

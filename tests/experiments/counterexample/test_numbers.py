@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.counterexample.shrink.numbers import quantity, simpler
-from splitbrain.experiments.spec.quantities import duration_ns, duration_range_ns, rate_s, share
-from splitbrain.experiments.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.quantities import duration_ns, duration_range_ns, rate_s, share
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.tools.search.counterexample.shrink.numbers import quantity, simpler
 
 TIMES = st.integers(0, 10**11).map(duration_text)
 NUMBERS = st.one_of(

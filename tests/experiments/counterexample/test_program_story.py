@@ -4,9 +4,9 @@ import pytest
 from support.command import splitbrain
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.counterexample.causal_story import causal_story
-from splitbrain.experiments.counterexample.finding import yaml_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
+from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
+from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
 
 pytestmark = needs_stepper
 

@@ -7,9 +7,9 @@ import yaml
 from support.plans.swarms import HUNTED, SWARMS
 
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.counterexample.resolve import explicit_document, resolve_document
-from splitbrain.experiments.hunt.swarm import draw_document
 from splitbrain.experiments.run.trial import Trial, try_document
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document, resolve_document
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document
 
 DRAWN = ("random", "leader", "follower", "not ", "halves", "bridge", "minority")
 
@@ -61,7 +61,7 @@ def test_steps_that_wait_or_repeat_become_those_that_were_injected() -> None:
 
 
 def test_where_explicit_steps_lose_the_bug_the_drawn_ones_stay(monkeypatch: pytest.MonkeyPatch) -> None:
-    from splitbrain.experiments.counterexample import resolve
+    from splitbrain.experiments.tools.search.counterexample import resolve
 
     drawn = draw_document(SWARMS["hunt-raft"], 1)
     monkeypatch.setattr(resolve, "explicit_document", lambda document: {**document, "chaos": []})

@@ -9,14 +9,14 @@ from msgspec.structs import replace
 from support.command import splitbrain, write
 
 from splitbrain.compat.story import story_of
-from splitbrain.experiments.anomalies.contradictions import Interval, contradictions
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.counterexample.shrink import shrink
+from splitbrain.experiments.define.spec.document import parse
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.results.anomalies.contradictions import Interval, contradictions
+from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.store.source import Source, opened
 from splitbrain.experiments.run.trial import Trial, plan_of, try_document
-from splitbrain.experiments.spec.document import parse
-from splitbrain.experiments.store import find_run
-from splitbrain.experiments.store.source import Source, opened
+from splitbrain.experiments.tools.search.counterexample.shrink import shrink
 
 WORDS = "log matching: operation 1 (read by process 1) of key k9 at index 2, and the leader of term 7; message 3"
 LOST = """

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from splitbrain.experiments.counterexample.shrink import DoesNotFail, shrink
-from splitbrain.experiments.counterexample.shrink.still_fails import has_mutant
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.trial import Trial, try_document
-from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.tools.search.counterexample.shrink import DoesNotFail, shrink
+from splitbrain.experiments.tools.search.counterexample.shrink.still_fails import has_mutant
 
 CRASH = "no two crashes"
 

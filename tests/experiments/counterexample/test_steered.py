@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
-from splitbrain.experiments.counterexample.steer import run_steered
 from splitbrain.experiments.run.trial import plan_of, try_document
+from splitbrain.experiments.tools.search.counterexample.shrink.still_fails import without_mutant
+from splitbrain.experiments.tools.search.counterexample.steer import run_steered
 
 pytestmark = [pytest.mark.ray, pytest.mark.usefixtures("ray_session")]
 

@@ -15,11 +15,11 @@ from splitbrain.actors.service_caller import FIRST_PROCESS
 from splitbrain.compat.event_words import MEMBERSHIP_STATES, NAMED
 from splitbrain.compat.message_capture import CapturedMessage, answer_to, capture_messages, voters
 from splitbrain.compat.story import MOST, Line, everything, legend, shortened
-from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.define.spec.document import parse
+from splitbrain.experiments.measure.checkers.anomalies import named
+from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec.document import parse
 
 
 @pytest.fixture(scope="module")

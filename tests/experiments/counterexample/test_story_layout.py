@@ -5,7 +5,13 @@ from types import SimpleNamespace
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.counterexample.story_layout import NARROWEST, WIDTH, TimedLine, narrowed, rows_of
+from splitbrain.experiments.tools.search.counterexample.story_layout import (
+    NARROWEST,
+    WIDTH,
+    TimedLine,
+    narrowed,
+    rows_of,
+)
 
 TEXTS = st.lists(st.text("ab-;", min_size=1, max_size=15), min_size=1, max_size=40).map(" ".join)
 

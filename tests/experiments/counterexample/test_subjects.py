@@ -5,11 +5,11 @@ import re
 import pytest
 
 from splitbrain.compat.story import story_of
-from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.checkers.old_verdicts import mentions
+from splitbrain.experiments.define.spec.document import parse
+from splitbrain.experiments.measure.checkers.anomalies import named
+from splitbrain.experiments.measure.checkers.old_verdicts import mentions
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
-from splitbrain.experiments.spec.document import parse
 
 LOG = """
 name: log

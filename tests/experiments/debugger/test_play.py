@@ -8,8 +8,8 @@ from support.debugging import FORGETFUL, RAFT, Player, session_of, written
 from support.toolchains import needs_stepper
 
 import splitbrain as library
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.debugger.session import Played
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.debug.debugger.session import Played
 
 SYSTEMS = {
     "raft": RAFT,
@@ -38,7 +38,7 @@ SYSTEMS = {
     "program": {
         "name": "program",
         "cluster": {"nodes": 2},
-        "system": {"program": {"command": f"{ROOT}/experiments/examples/programs/echo.py"}},
+        "system": {"program": {"command": f"{ROOT}/experiments/define/examples/programs/echo.py"}},
         "workload": {"echo": {"clients": 2, "rate": "20/s"}},
         "duration": "1s",
     },

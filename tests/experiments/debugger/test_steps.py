@@ -11,13 +11,13 @@ from support.command import ROOT, refused, splitbrain
 from support.debugging import FORGETFUL, RAFT, session_of, written
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.counterexample.state_changes import StateWatch
-from splitbrain.experiments.debugger import capture
-from splitbrain.experiments.debugger import session as sessions
-from splitbrain.experiments.debugger.target import needs_trust, opened_target
 from splitbrain.experiments.run.trial import plan_of, try_document
-from splitbrain.experiments.teaching.obfuscation import obfuscated_mutant
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.debug.debugger import capture
+from splitbrain.experiments.tools.debug.debugger import session as sessions
+from splitbrain.experiments.tools.debug.debugger.target import needs_trust, opened_target
+from splitbrain.experiments.tools.learn.teaching.obfuscation import obfuscated_mutant
+from splitbrain.experiments.tools.search.counterexample.state_changes import StateWatch
 from splitbrain.nodes import MS, Actor, Message, Request
 
 
@@ -146,7 +146,7 @@ def test_windows_show_what_a_whole_recording_shows(tmp_path, monkeypatch):
 
 @needs_stepper
 def test_a_program_has_messages_and_standard_error_for_its_state(tmp_path):
-    echo = (ROOT / "experiments/examples/programs/echo.py").read_text()
+    echo = (ROOT / "experiments/define/examples/programs/echo.py").read_text()
     (tmp_path / "node.py").write_text(echo + '    print("got", request["type"], file=sys.stderr, flush=True)\n')
     system = {"program": {"command": f"{sys.executable} node.py"}}
     document = {"name": "p", "cluster": {"nodes": 1}, "system": system, "duration": "1s"}

@@ -6,12 +6,12 @@ from itertools import pairwise
 import pytest
 
 from splitbrain.benchmarks.why import stored_run
-from splitbrain.experiments.diagnosis import causes, spike, words
-from splitbrain.experiments.diagnosis.evidence import gather
-from splitbrain.experiments.diagnosis.why import explain, why
-from splitbrain.experiments.exporters.entries import operations, outline
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.tools.debug.diagnosis import causes, spike, words
+from splitbrain.experiments.tools.debug.diagnosis.evidence import gather
+from splitbrain.experiments.tools.debug.diagnosis.why import explain, why
+from splitbrain.experiments.views.exporters.entries import operations, outline
 
 RAFT = """
 cluster: {nodes: 3}

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.diagnosis.spike import Timed, TooFew, _densest, find
+from splitbrain.experiments.tools.debug.diagnosis.spike import Timed, TooFew, _densest, find
 
 END_NS = 10 * SECOND
 

@@ -9,11 +9,11 @@ import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
-from splitbrain.experiments import expect
-from splitbrain.experiments.expect import Comparison, MalformedExpectation, parse
-from splitbrain.experiments.expect.arithmetic import MAX_LENGTH, MAX_NESTING
-from splitbrain.experiments.expect.grammar import METRIC_UNITS, UNITS
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.expect import Comparison, MalformedExpectation, parse
+from splitbrain.experiments.measure.expect.arithmetic import MAX_LENGTH, MAX_NESTING
+from splitbrain.experiments.measure.expect.grammar import METRIC_UNITS, UNITS
+from splitbrain.experiments.measure.metrics import METRICS
 
 MEASURED = {"availability": 0.96, "latency_p50_ms": 12.5, "throughput_ops_s": 1001.0, "ok": 40.0, "bytes_sent": 2048.0}
 COMPARE: dict[str, Callable[[Any, Any], bool]] = {

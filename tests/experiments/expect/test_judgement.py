@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.expect import GroupRun, judge, judge_group, parse
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.expect import GroupRun, judge, judge_group, parse
 
 VALID, INVALID, UNKNOWN = (Verdict(valid=word, checked=1) for word in (True, False, "unknown"))
 

@@ -8,7 +8,7 @@ from support.command import refused, splitbrain, write
 from support.explored import READS_AND_WRITES, Counts, file_of
 from support.paxos import ForgetsVote, Paxos
 
-from splitbrain.experiments.cli import explore as command
+from splitbrain.experiments.cli.tools import explore as command
 
 SERVICES = f"""\
 name: small
@@ -225,7 +225,9 @@ def test_a_search_that_gives_up_claims_only_the_depth_that_it_has_finished(explo
 
 def test_an_interrupt_ends_with_what_was_checked(explore, monkeypatch):
     monkeypatch.setattr(command, "PROGRESS_EVERY_S", 0)
-    monkeypatch.setattr("splitbrain.experiments.explore.exploring.nears_limit", lambda _: False)  # it would raise there
+    monkeypatch.setattr(
+        "splitbrain.experiments.tools.search.explore.exploring.nears_limit", lambda _: False
+    )  # it would raise there
     said = explore(explored.Interrupted)
     assert said.code == 130
     assert said.out.startswith("not finished: it was interrupted\ninvariants passed in every order of up to 2 steps\n")

@@ -9,11 +9,11 @@ from support.paxos import Paxos
 
 from splitbrain.actors.client import Client
 from splitbrain.cluster.order_steps import OrderStep
-from splitbrain.experiments.explore.fixed_space import FixedTimeSpace
-from splitbrain.experiments.explore.search import Limits, Search
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.orders import run as order_run
-from splitbrain.experiments.orders.run import OrderRun
+from splitbrain.experiments.tools.search.explore.fixed_space import FixedTimeSpace
+from splitbrain.experiments.tools.search.explore.search import Limits, Search
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.orders import run as order_run
+from splitbrain.experiments.tools.search.orders.run import OrderRun
 
 
 class Reached(NamedTuple):

@@ -25,15 +25,15 @@ from support.drawn_protocol import (
 
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.order_steps import OrderStep
-from splitbrain.experiments.explore.exploring import doubts_of, searched
-from splitbrain.experiments.explore.fixed_space import FixedTimeSpace
-from splitbrain.experiments.explore.prefix import Prefix, prefix_of
-from splitbrain.experiments.explore.search import Limits, Search
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.orders.run import OrderRun
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.tools.search.explore.exploring import doubts_of, searched
+from splitbrain.experiments.tools.search.explore.fixed_space import FixedTimeSpace
+from splitbrain.experiments.tools.search.explore.prefix import Prefix, prefix_of
+from splitbrain.experiments.tools.search.explore.search import Limits, Search
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.orders.run import OrderRun
 
 TIMED_KINDS = (WithTimers, WithClock, WithSleeps)
 KINDS = (*TIMED_KINDS, WithOwnMessages, WithRequests)

@@ -8,11 +8,11 @@ from hypothesis import strategies as st
 from support import explored_traps as traps
 from support.explored import file_of
 
-from splitbrain.experiments.explore.exploring import explore
-from splitbrain.experiments.explore.search import Limits
-from splitbrain.experiments.explore.symbolic_time import branches, time_of
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.explore.zone import ZERO, Zone
+from splitbrain.experiments.tools.search.explore.exploring import explore
+from splitbrain.experiments.tools.search.explore.search import Limits
+from splitbrain.experiments.tools.search.explore.symbolic_time import branches, time_of
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.explore.zone import ZERO, Zone
 
 
 def explored(folder, kind, **bounds):

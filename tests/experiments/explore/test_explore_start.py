@@ -6,10 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from splitbrain.cluster.order_steps import OrderStep
-from splitbrain.experiments.explore.prefix import prefix_of
-from splitbrain.experiments.explore.symbolic_space import LocalTimeSpace
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.orders.run import OrderRun
+from splitbrain.experiments.tools.search.explore.prefix import prefix_of
+from splitbrain.experiments.tools.search.explore.symbolic_space import LocalTimeSpace
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.orders.run import OrderRun
 
 RAFT = "{name: raft, cluster: {nodes: 3}, system: raft, workload: register, duration: 1s, check: [invariants]}"
 CLIENT = 3

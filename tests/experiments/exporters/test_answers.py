@@ -8,9 +8,9 @@ from support.command import splitbrain, write
 
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.experiments.cli.prometheus import series
+from splitbrain.experiments.results.store import find_run
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.watched_director import WatchedDirector
-from splitbrain.experiments.store import find_run
 
 FILE = """{name: counted, system: raft, cluster: {nodes: 3}, duration: 3s, warm_up: 0s,
     workload: {register: {rate: 50/s, timeout: 2s}}, %s}"""

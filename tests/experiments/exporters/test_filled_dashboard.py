@@ -15,12 +15,12 @@ from support.outside.grafana_view import View, results_of
 from support.outside.real_prometheus import backfill, free_port, prometheus
 
 from splitbrain.experiments.cli.prometheus import series
-from splitbrain.experiments.exporters.grafana.dashboard import dashboard as dashboard_of
-from splitbrain.experiments.exporters.grafana.live_panels import live_panels
-from splitbrain.experiments.exporters.grafana.panels import meter_panels
-from splitbrain.experiments.exporters.grafana.promql import Scope
-from splitbrain.experiments.exporters.remote_write import Receiver, send_runs
-from splitbrain.experiments.store import find_runs, load_recording
+from splitbrain.experiments.results.store import find_runs, load_recording
+from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard as dashboard_of
+from splitbrain.experiments.views.exporters.grafana.live_panels import live_panels
+from splitbrain.experiments.views.exporters.grafana.panels import meter_panels
+from splitbrain.experiments.views.exporters.grafana.promql import Scope
+from splitbrain.experiments.views.exporters.remote_write import Receiver, send_runs
 
 TILL = """
 from splitbrain.nodes import Service

@@ -10,14 +10,14 @@ import pytest
 from support.outside.real_prometheus import Prometheus, backfill, prometheus
 from support.stores.watched import measured
 
-from splitbrain.experiments.exporters.families import DUE_FAMILY, FAMILIES
-from splitbrain.experiments.exporters.grafana.dashboard import dashboard
-from splitbrain.experiments.exporters.grafana.panels import PANELS, Panel, panels_with
-from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
-from splitbrain.experiments.exporters.openmetrics import SECOND, Series, lines, sample_names, series_of
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.leadership import beliefs
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.leadership import beliefs
+from splitbrain.experiments.results.meters.families import DUE_FAMILY, FAMILIES
+from splitbrain.experiments.results.meters.group_meters import MAX_GROUPS
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard
+from splitbrain.experiments.views.exporters.grafana.panels import PANELS, Panel, panels_with
+from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series, lines, sample_names, series_of
 
 FILE = """
 cluster: {cpu: {message: 1ms}}

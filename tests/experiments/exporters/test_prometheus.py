@@ -12,9 +12,9 @@ from support.command import splitbrain, write
 from support.outside.real_prometheus import Prometheus, backfill, prometheus
 
 import splitbrain as door
-from splitbrain.experiments.exporters.families import FAMILIES
-from splitbrain.experiments.exporters.openmetrics import braces
-from splitbrain.experiments.store import StoredRun, find_run, load_recording
+from splitbrain.experiments.results.meters.families import FAMILIES
+from splitbrain.experiments.results.store import StoredRun, find_run, load_recording
+from splitbrain.experiments.views.exporters.openmetrics import braces
 
 FILE = """\
 name: watched

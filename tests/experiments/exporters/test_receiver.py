@@ -9,11 +9,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from support.waiting import PATIENCE_S
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.exporters import live_write, receiver
-from splitbrain.experiments.exporters.live_write import LiveWriter
-from splitbrain.experiments.exporters.meters import Metric
-from splitbrain.experiments.exporters.receiver import Receiver
+from splitbrain.experiments.results.meters.meters import Metric
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.exporters import live_write, receiver
+from splitbrain.experiments.views.exporters.live_write import LiveWriter
+from splitbrain.experiments.views.exporters.receiver import Receiver
 
 UP = [Metric("splitbrain_node_up", (("run", "r"),), (1.0,))]
 

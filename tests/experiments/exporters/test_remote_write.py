@@ -8,15 +8,15 @@ import pytest
 from support.command import splitbrain, write
 from support.outside.real_prometheus import Prometheus, prometheus
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.prometheus import series
-from splitbrain.experiments.exporters.live_write import LiveWriter
-from splitbrain.experiments.exporters.meters import Metric
-from splitbrain.experiments.exporters.openmetrics import SECOND, Series
-from splitbrain.experiments.exporters.receiver import TimeSeries
-from splitbrain.experiments.exporters.remote_write import Receiver, Sent, send_runs
-from splitbrain.experiments.overview.results import overview
-from splitbrain.experiments.store import StoredRun, find_runs
+from splitbrain.experiments.results.meters.meters import Metric
+from splitbrain.experiments.results.overview.results import overview
+from splitbrain.experiments.results.store import StoredRun, find_runs
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.exporters.live_write import LiveWriter
+from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series
+from splitbrain.experiments.views.exporters.receiver import TimeSeries
+from splitbrain.experiments.views.exporters.remote_write import Receiver, Sent, send_runs
 
 FILE = """\
 name: sent

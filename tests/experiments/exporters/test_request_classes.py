@@ -15,19 +15,19 @@ from support.stores.live_samples import live_series
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_metrics import live_metrics
 from splitbrain.experiments.cli.prometheus import series
-from splitbrain.experiments.exporters.families import DUE_FAMILY
-from splitbrain.experiments.exporters.grafana.dashboard import dashboard
-from splitbrain.experiments.exporters.grafana.panels import panels_with
-from splitbrain.experiments.exporters.grafana.promql import Scope
-from splitbrain.experiments.exporters.openmetrics import SECOND
-from splitbrain.experiments.exporters.remote_write import Receiver, send_runs
-from splitbrain.experiments.exporters.request_classes import with_classes
-from splitbrain.experiments.harms.series import series_of
-from splitbrain.experiments.harms.shares import shares_of
-from splitbrain.experiments.recording.span import Span
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.results.harms.shares import shares_of
+from splitbrain.experiments.results.meters.families import DUE_FAMILY
+from splitbrain.experiments.results.store import find_run
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.watched_director import ClusterSnapshot
-from splitbrain.experiments.store import find_run
+from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard
+from splitbrain.experiments.views.exporters.grafana.panels import panels_with
+from splitbrain.experiments.views.exporters.grafana.promql import Scope
+from splitbrain.experiments.views.exporters.openmetrics import SECOND
+from splitbrain.experiments.views.exporters.remote_write import Receiver, send_runs
+from splitbrain.experiments.views.exporters.request_classes import with_classes
 
 LOOSE = """
 name: loose

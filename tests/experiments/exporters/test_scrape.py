@@ -21,10 +21,10 @@ from splitbrain.actors.history import CallBegan, CallEnded, Invoke, Return
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.exporters.families import FAMILIES
-from splitbrain.experiments.exporters.meters import Metric, PrometheusCollector
-from splitbrain.experiments.exporters.scrape import Endpoint, lines
+from splitbrain.experiments.results.meters.families import FAMILIES
+from splitbrain.experiments.results.meters.meters import Metric, PrometheusCollector
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.exporters.scrape import Endpoint, lines
 
 ABOUT = {"run": "abc", "experiment": 'quotes " and \\ and\nlines', "fabric": "sim"}
 

@@ -2,7 +2,7 @@
 
 from support.stores.watched import measured
 
-from splitbrain.experiments.exporters.openmetrics import series_of
+from splitbrain.experiments.views.exporters.openmetrics import series_of
 
 FILE = """
 services:

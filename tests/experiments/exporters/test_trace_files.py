@@ -22,13 +22,13 @@ from support.waiting import PATIENCE_S
 
 import splitbrain as door
 from splitbrain.actors.history import CallBegan, CallEnded
-from splitbrain.experiments.exporters import otlp
-from splitbrain.experiments.exporters.spans import Traced, trace_items
-from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.results.store import StoredRun, create, find_run, load_recording, open_run, tabled
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.runner import run_plan
-from splitbrain.experiments.store import StoredRun, create, find_run, load_recording, open_run, tabled
+from splitbrain.experiments.views.exporters import otlp
+from splitbrain.experiments.views.exporters.spans import Traced, trace_items
 
 
 @pytest.fixture(scope="module")

@@ -14,11 +14,11 @@ from support.stores.traced_runs import FAULTS, RAFT, Run, simulated, traced
 import splitbrain as door
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Entry, OperationSeen
-from splitbrain.experiments.exporters import chrome_trace, spans
-from splitbrain.experiments.exporters import entries as exporter_entries
-from splitbrain.experiments.exporters.spans import Span, TraceItem, trace_items
-from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.store import StoredRun, open_run
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.views.exporters import chrome_trace, spans
+from splitbrain.experiments.views.exporters import entries as exporter_entries
+from splitbrain.experiments.views.exporters.spans import Span, TraceItem, trace_items
 
 SPECIMENS = ((1, False, (0, 1)), (2, True, (4, 6)), (3, True, (0, 2, 3)), (4, True, (1, 5)))
 

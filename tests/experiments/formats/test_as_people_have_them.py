@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
-from splitbrain.experiments.formats import HistoryError, ImportedHistory, read_history
+from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED
+from splitbrain.experiments.measure.formats import HistoryError, ImportedHistory, read_history
 
 LINES = """{"client": 1, "key": "zwölf", "f": "write", "value": 7, "call": 100, "return": 200}
 {"client": 2, "key": "zwölf", "f": "read", "value": 7, "call": 300, "return": 400}
@@ -309,7 +309,7 @@ def test_nothing_is_asked_twice_of_a_pipe(tmp_path: Path, monkeypatch: pytest.Mo
             data, self.left = self.left[:7], self.left[7:]
             return data
 
-    from splitbrain.experiments.formats import source
+    from splitbrain.experiments.measure.formats import source
 
     monkeypatch.setattr(source.sys, "stdin", type("Stdin", (), {"buffer": Pipe()}))
     assert [told(each) for each in read_history(Path("-")).history] == SAME

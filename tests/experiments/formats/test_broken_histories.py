@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
-from splitbrain.experiments.checkers import foreign
-from splitbrain.experiments.checkers.foreign import INVARIANTS, Options
-from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel
-from splitbrain.experiments.checkers.linearizable.objects import BadOperation
-from splitbrain.experiments.formats import FORMATS, HistoryError, read_history
-from splitbrain.experiments.formats.edn import Reader
-from splitbrain.experiments.formats.values import freeze
+from splitbrain.experiments.measure.checkers import foreign
+from splitbrain.experiments.measure.checkers.foreign import INVARIANTS, Options
+from splitbrain.experiments.measure.checkers.linearizable.models import MODELS, UnusableModel
+from splitbrain.experiments.measure.checkers.linearizable.objects import BadOperation
+from splitbrain.experiments.measure.formats import FORMATS, HistoryError, read_history
+from splitbrain.experiments.measure.formats.edn import Reader
+from splitbrain.experiments.measure.formats.values import freeze
 
 SEEDS = (
     b'{"client": 3, "key": "k5", "f": "write", "value": 7, "call": 1200, "return": 3400}\n'
@@ -206,6 +206,6 @@ def test_edn_is_read_alike_whatever_the_chunks(size: int, monkeypatch: pytest.Mo
         '{:process 1, :value "zwölf ⚡ \\"x\\"", :f :read ; note\n :set #{1 2} :inst #inst "x"} [1 {:a "€"}]'.encode()
     )
     whole = [form.value for form in Reader(io.BytesIO(text)).forms()]
-    monkeypatch.setattr("splitbrain.experiments.formats.edn.CHUNK_CHARACTERS", size)
+    monkeypatch.setattr("splitbrain.experiments.measure.formats.edn.CHUNK_CHARACTERS", size)
     assert [form.value for form in Reader(io.BytesIO(text)).forms()] == whole
     assert whole[0]["value"] == 'zwölf ⚡ "x"'

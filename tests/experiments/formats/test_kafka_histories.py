@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.checkers.foreign import Options, judge
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.formats import read_history
+from splitbrain.experiments.measure.checkers.foreign import Options, judge
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.formats import read_history
 
 JEPSEN = """{:process 0, :type :invoke, :f :subscribe, :value [1 2], :time 1, :index 0}
 {:process 0, :type :ok, :f :subscribe, :value [1 2], :time 2, :index 1}

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from support.command import Said, refused, splitbrain
 
-from splitbrain.experiments.formats import events, read_history
+from splitbrain.experiments.measure.formats import events, read_history
 
 ENTRIES = {
     "file": "2024-05-06 07:08:09,000{{GMT}}\tINFO\t[jepsen worker 0] jepsen.{}: {}\n",

@@ -9,11 +9,11 @@ from hypothesis import strategies as st
 from support.histories.small import MACHINES, drawn
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
-from splitbrain.experiments.formats import FORMATS, HistoryError, read_history
-from splitbrain.experiments.formats.lines import CHUNK_BYTES, LINE_BYTES
-from splitbrain.experiments.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED
+from splitbrain.experiments.measure.formats import FORMATS, HistoryError, read_history
+from splitbrain.experiments.measure.formats.lines import CHUNK_BYTES, LINE_BYTES
+from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
 
 
 def told(one: Operation) -> tuple[Any, ...]:

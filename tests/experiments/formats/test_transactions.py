@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.checkers.foreign import Options, judge
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.formats import read_history
-from splitbrain.experiments.formats.edn import Reader, thaw
+from splitbrain.experiments.measure.checkers.foreign import Options, judge
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.formats import read_history
+from splitbrain.experiments.measure.formats.edn import Reader, thaw
 
 WHOLE = """{:process 0, :type :invoke, :f :txn, :value [[:append :x 1] [:append :y 1]], :time 1, :index 0}
 {:process 1, :type :invoke, :f :txn, :value [[:r :x nil] [:r :y nil]], :time 2, :index 1}

@@ -10,17 +10,17 @@ import splitbrain
 from splitbrain.actors.history import Retried, Unanswered
 from splitbrain.actors.load import Saturated
 from splitbrain.cluster.journal import Journal
-from splitbrain.experiments.harms.cause_words import outage_text
-from splitbrain.experiments.harms.causes import causes_of
-from splitbrain.experiments.harms.main_cause import main_cause
-from splitbrain.experiments.harms.outages import outages_of
-from splitbrain.experiments.metrics.downtime import table_of
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.recording.leadership import beliefs
-from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.recording import HeldEvents
-from splitbrain.experiments.store.harms import Cause
-from splitbrain.experiments.users.requests import requests_by_group
+from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.recording.leadership import beliefs
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.recording.recording import HeldEvents
+from splitbrain.experiments.measure.users.requests import requests_by_group
+from splitbrain.experiments.results.harms.cause_words import outage_text
+from splitbrain.experiments.results.harms.causes import causes_of
+from splitbrain.experiments.results.harms.main_cause import main_cause
+from splitbrain.experiments.results.harms.outages import outages_of
+from splitbrain.experiments.results.store.harms import Cause
 from tests.support.command import splitbrain as command
 
 RAFT = {"raft": {"election_timeout": "500ms..600ms", "first_leader": "n1", "pre_vote": True}}

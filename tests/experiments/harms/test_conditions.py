@@ -7,9 +7,9 @@ from hypothesis import strategies as st
 from support.growth import grown, lines_run
 
 import splitbrain
-from splitbrain.experiments.harms.causes import causes_of
-from splitbrain.experiments.harms.conditions import Condition
-from splitbrain.experiments.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.results.harms.causes import causes_of
+from splitbrain.experiments.results.harms.conditions import Condition
 
 nodes = st.frozensets(st.integers(0, 7))
 few_nodes = st.frozensets(st.integers(0, 7), max_size=2)

@@ -10,17 +10,17 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.stores import made_harms
 
-from splitbrain.experiments.harms.classes import classify
-from splitbrain.experiments.harms.evidence import Evidence, Facts, RequestRows
-from splitbrain.experiments.harms.impact import calm_of, impact_of
-from splitbrain.experiments.harms.phrases import harm_text
-from splitbrain.experiments.harms.runs import with_harms
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store import open_run
-from splitbrain.experiments.store.harms import VERSION, Cause, Harm
-from splitbrain.experiments.store.timeline import UserGroup
-from splitbrain.experiments.users.windows import FaultSpan
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.windows import FaultSpan
+from splitbrain.experiments.results.harms.classes import classify
+from splitbrain.experiments.results.harms.evidence import Evidence, Facts, RequestRows
+from splitbrain.experiments.results.harms.impact import calm_of, impact_of
+from splitbrain.experiments.results.harms.phrases import harm_text
+from splitbrain.experiments.results.harms.runs import with_harms
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
+from splitbrain.experiments.results.store.timeline import UserGroup
 
 USERS = tuple(UserGroup(region, "shop", function) for region in ("ap", "eu", "us") for function in ("read", "write"))
 ERRORS = ("", "timed-out", "refused: locked")

@@ -12,15 +12,15 @@ from support.command import splitbrain
 
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import CallBegan
-from splitbrain.experiments.harms.deliveries import NEVER_DELIVERED, deliveries_in
-from splitbrain.experiments.harms.losses import checks_losses, losses_of
-from splitbrain.experiments.harms.promotions import lost_in_promotions
-from splitbrain.experiments.metrics import columns
-from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.store import runs
-from splitbrain.experiments.store.harms import DELIVERY
-from splitbrain.experiments.store.recorded import recording_of
-from splitbrain.experiments.users.requests import merged
+from splitbrain.experiments.measure.metrics import columns
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.users.requests import merged
+from splitbrain.experiments.results.harms.deliveries import NEVER_DELIVERED, deliveries_in
+from splitbrain.experiments.results.harms.losses import checks_losses, losses_of
+from splitbrain.experiments.results.harms.promotions import lost_in_promotions
+from splitbrain.experiments.results.store import runs
+from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.results.store.recorded import recording_of
 
 NO_REPAIR = "hinted_handoff: false, conflicts: lww, quorum: strict, ask: needed, anti_entropy: none"
 AWAY = f"""

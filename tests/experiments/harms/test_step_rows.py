@@ -3,8 +3,8 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.harms.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run
 
 FILE = {"name": "steps", "system": "dynamo", "cluster": {"nodes": 5}, "workload": {"register": {"rate": "10/s"}}}
 

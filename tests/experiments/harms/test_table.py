@@ -7,13 +7,13 @@ from msgspec.structs import replace
 from support.laws.harm_counts import printed_count
 from support.stores.made_harms import REGIONS, failover, grave, harm, result, run, table, users
 
-from splitbrain.experiments.harms.layout import table_lines
-from splitbrain.experiments.harms.lines import fitted_lines
-from splitbrain.experiments.harms.phrases import failed_text
-from splitbrain.experiments.harms.result import whole
-from splitbrain.experiments.harms.statements import statements_of
-from splitbrain.experiments.store.harms import DELIVERY, AsUsual, StepRow
-from splitbrain.experiments.store.timeline import UserGroup
+from splitbrain.experiments.results.harms.layout import table_lines
+from splitbrain.experiments.results.harms.lines import fitted_lines
+from splitbrain.experiments.results.harms.phrases import failed_text
+from splitbrain.experiments.results.harms.result import whole
+from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.store.harms import DELIVERY, AsUsual, StepRow
+from splitbrain.experiments.results.store.timeline import UserGroup
 
 SLOW = harm("slow", seconds=10, wait_ms=900)
 

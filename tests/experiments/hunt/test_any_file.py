@@ -3,11 +3,11 @@
 import pytest
 from support.command import splitbrain, write
 
-from splitbrain.experiments.counterexample import file as counterexample
-from splitbrain.experiments.hunt import findings
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.define.spec import mixes
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.spec import mixes
+from splitbrain.experiments.tools.search.counterexample import file as counterexample
+from splitbrain.experiments.tools.search.hunt import findings
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
 OWN = '''
 from splitbrain.actors.service import Service

@@ -7,9 +7,9 @@ import yaml
 from support.command import splitbrain
 
 from splitbrain.cluster.order_steps import OrderStep
-from splitbrain.experiments.orders.linked import Follower, numbered
-from splitbrain.experiments.orders.run import OrderRun, Subject
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.tools.search.orders.linked import Follower, numbered
+from splitbrain.experiments.tools.search.orders.run import OrderRun, Subject
 
 CODE = """
 from splitbrain.nodes import Service

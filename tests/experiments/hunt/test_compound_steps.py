@@ -4,8 +4,8 @@ import pytest
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.schedule import every_step
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
 from splitbrain.experiments.run.trial import plan_of, try_plan
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
 FILE = {
     "name": "blocks",

@@ -8,10 +8,10 @@ import pytest
 from splitbrain.chaos.fault import outage_of
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.hunt.adversaries.context import AdversaryContext
-from splitbrain.experiments.hunt.adversaries.table import ADVERSARIES
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.tools.search.hunt.adversaries.context import AdversaryContext
+from splitbrain.experiments.tools.search.hunt.adversaries.table import ADVERSARIES
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
 COPIES = """
 from splitbrain.faults import Fault, Target

@@ -7,12 +7,12 @@ from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.tolerance import Tolerance
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.order_space import why_no_orders
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget, read_for
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.order_space import why_no_orders
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, read_for
 
 LOSS = {"at": "10ms", "loss": {"nodes": "random", "share": "10%"}, "for": "10ms"}
 VISIBLE = ["values-written", "writes-visible", "deletes-visible"]

@@ -9,15 +9,15 @@ import pytest
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.processes.failpoints import Call, Failpoint, Hits
-from splitbrain.experiments.hunt import failpoints
-from splitbrain.experiments.hunt.failpoints import KnownFailpoints
-from splitbrain.experiments.hunt.guidance import plan_ahead
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.reached import Reached
-from splitbrain.experiments.hunt.schedule import Schedule
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget, drawn_for
 from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.tools.search.hunt import failpoints
+from splitbrain.experiments.tools.search.hunt.failpoints import KnownFailpoints
+from splitbrain.experiments.tools.search.hunt.guidance import plan_ahead
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.reached import Reached
+from splitbrain.experiments.tools.search.hunt.schedule import Schedule
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, drawn_for
 
 WRITE, SYNC, SEND = Call("write", "*.wal"), Call("sync", "*.wal"), Call("send", "client")
 RARE = Failpoint(Call("rename", "snapshot.tmp"), Call("unlink", "snapshot"))
@@ -144,7 +144,7 @@ def test_only_the_calls_that_the_file_names_are_failed():
 
 
 def test_servers_stop_soon_after_a_failed_call(monkeypatch):
-    monkeypatch.setattr("splitbrain.experiments.hunt.failpoint_faults.STOP_AFTER_ERROR", 1)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.hunt.failpoint_faults.STOP_AFTER_ERROR", 1)
     error = {"at": "1s", "during": {"call": "write"}, "failed_call": {"nodes": "random"}}
     steps = [step for _, step in aimed_steps(1, chaos=[error, {"at": "2s", "kill": {"nodes": "random"}, "for": "1s"}])]
     after = [(then.fault, then.at_ns - one.at_ns) for one, then in pairwise(steps) if one.fault == "failed_call"]

@@ -9,7 +9,7 @@ import pytest
 import yaml
 from support.command import splitbrain
 
-from splitbrain.experiments.counterexample.finding_paths import own_path
+from splitbrain.experiments.tools.search.counterexample.finding_paths import own_path
 
 CODE = """
 from splitbrain.nodes import Service
@@ -46,7 +46,9 @@ OTHER = ("--set", "services.store.use=store.py:Other")
 @pytest.fixture(autouse=True)
 def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("splitbrain.experiments.hunt.confirmation.named_files", lambda _: ())  # saves new processes
+    monkeypatch.setattr(
+        "splitbrain.experiments.tools.search.hunt.confirmation.named_files", lambda _: ()
+    )  # saves new processes
     Path("store.py").write_text(CODE)
     Path("memory.yaml").write_text(yaml.safe_dump(FILE))
 
@@ -84,7 +86,7 @@ def test_a_resumed_hunt_finds_its_file_and_never_takes_that_of_another(monkeypat
     Path("memory.yaml").write_text(yaml.safe_dump(raft | {key: FILE[key] for key in ("name", "workload", "duration")}))
     other = ("--set", "duration=700ms")
     assert [hunt(), hunt(*other)] == ["memory-0.yaml", "memory-0-2.yaml"]
-    monkeypatch.setattr("splitbrain.experiments.store.inputs.Build.is_other_release", is_upgrade)
+    monkeypatch.setattr("splitbrain.experiments.results.store.inputs.Build.is_other_release", is_upgrade)
     assert hunt(*other, "--resume") == "memory-0-2.yaml"
     Path("runs/found/memory-0.yaml").unlink()
     assert hunt("--set", "duration=800ms") == "memory-0.yaml"

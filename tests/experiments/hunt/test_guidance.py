@@ -12,18 +12,18 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.counterexample.shrink.schedule import begins_ns
-from splitbrain.experiments.hunt import findings, guidance, hunting, kinds, saved_progress, search
-from splitbrain.experiments.hunt.attempt import Attempt, Effort
-from splitbrain.experiments.hunt.keeping import keep_as_drawn
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.reached import Moment, Reached, role_changes
-from splitbrain.experiments.hunt.server_faults import FaultDraws, late_return
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget, drawn_for
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.measure.recording import Observed
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.tools.search.counterexample.shrink.schedule import begins_ns
+from splitbrain.experiments.tools.search.hunt import findings, guidance, hunting, kinds, saved_progress, search
+from splitbrain.experiments.tools.search.hunt.attempt import Attempt, Effort
+from splitbrain.experiments.tools.search.hunt.keeping import keep_as_drawn
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.reached import Moment, Reached, role_changes
+from splitbrain.experiments.tools.search.hunt.server_faults import FaultDraws, late_return
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, drawn_for
 
 FILE = {
     "name": "staged",
@@ -172,7 +172,7 @@ def test_a_continued_run_is_valid_and_equal_to_its_parent_until_the_moment(serve
 
 def test_the_corpus_is_bounded(servers, monkeypatch):
     servers(endless)
-    monkeypatch.setattr("splitbrain.experiments.hunt.corpus.MOST_ENTRIES", 3)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.hunt.corpus.MOST_ENTRIES", 3)
     assert len(hunted(target_of(), 20).corpus.entries) == 3
 
 
@@ -204,7 +204,7 @@ def test_a_finding_has_the_steps_and_the_seed_of_its_run(servers, written, tmp_p
 
 @pytest.fixture
 def hunt(tmp_path, monkeypatch, written):
-    monkeypatch.setattr("splitbrain.experiments.hunt.real_runs.check_machine", lambda *_: None)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.hunt.real_runs.check_machine", lambda *_: None)
     monkeypatch.setattr(hunting, "_is_new_kind", lambda *_: False)
     file = write(tmp_path, json.dumps(FILE))
     return lambda *options: splitbrain("hunt", file, "--jobs", 1, *options, store=tmp_path / "runs")

@@ -9,9 +9,9 @@ from support.shell_servers import write_experiment
 from support.witnessed_run import experiment, server
 
 from splitbrain.cluster.processes.logs import crash_cause
-from splitbrain.experiments.cli import hunt as command
-from splitbrain.experiments.counterexample.shrink import shrink
-from splitbrain.experiments.hunt import hunting, search
+from splitbrain.experiments.cli.tools import hunt as command
+from splitbrain.experiments.tools.search.counterexample.shrink import shrink
+from splitbrain.experiments.tools.search.hunt import hunting, search
 
 FILE = """
 name: tiny

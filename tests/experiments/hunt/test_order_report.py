@@ -7,7 +7,7 @@ import yaml
 from support.command import splitbrain
 
 import splitbrain as library
-from splitbrain.experiments.hunt.order_tally import OrderTally, SeedOrders
+from splitbrain.experiments.tools.search.hunt.order_tally import OrderTally, SeedOrders
 
 PROTOCOL = """\
 from dataclasses import dataclass

@@ -2,11 +2,11 @@
 
 import pytest
 
-from splitbrain.experiments.hunt.order_space import fault_model, file_checks
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.trial import plan_of_drawn
-from splitbrain.experiments.spec.models import file_model
+from splitbrain.experiments.tools.search.hunt.order_space import fault_model, file_checks
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
 FILE = {
     "name": "two",

@@ -10,18 +10,18 @@ import yaml
 from support.command import ROOT, ended, splitbrain, start
 from support.planted import CRASH, DUPLICATE, experiment
 
-from splitbrain.experiments.hunt import orders, saved_progress
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import hunt, read_target
-from splitbrain.experiments.hunt.order_tally import OrderTally
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget
-from splitbrain.experiments.orders.walk import Walk
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.load import read_extended
+from splitbrain.experiments.tools.search.hunt import orders, saved_progress
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import hunt, read_target
+from splitbrain.experiments.tools.search.hunt.order_tally import OrderTally
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget
+from splitbrain.experiments.tools.search.orders.walk import Walk
 
 RIGHT = experiment("Numbers", DUPLICATE, CRASH)
 FEW = Effort(runs=11, orders=2, jobs=1)
@@ -121,7 +121,7 @@ def test_an_error_of_the_walk_is_not_blamed_on_the_system(monkeypatch):
 
 
 def test_a_finding_is_kept_if_shrinking_fails(tmp_path, monkeypatch):
-    monkeypatch.setattr("splitbrain.experiments.hunt.findings.shrink_order", lambda *_, **__: 1 / 0)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.hunt.findings.shrink_order", lambda *_, **__: 1 / 0)
     (found,) = hunted(experiment("TakesLate"), tmp_path, Effort(200, True, jobs=1, orders=None)).found
     assert "shrinking failed with ZeroDivisionError" in found.note
     assert splitbrain("replay", found.file, store=tmp_path).code == 1

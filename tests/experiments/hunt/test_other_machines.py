@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
-from splitbrain.experiments.hunt.attempt import Attempt
-from splitbrain.experiments.hunt.other_machines import difference_of
+from splitbrain.experiments.tools.search.hunt.attempt import Attempt
+from splitbrain.experiments.tools.search.hunt.other_machines import difference_of
 
 PASSED = Attempt(seed=7, violated={}, programs="dash=1 db=2")
 FAILED = replace(PASSED, violated={"servers-up": "n1 exited"})

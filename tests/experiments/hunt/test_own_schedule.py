@@ -8,16 +8,16 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 import splitbrain
-from splitbrain.experiments.cli import hunt as command
-from splitbrain.experiments.counterexample.short_story import short_story
-from splitbrain.experiments.counterexample.shrink.schedule import begins_ns
-from splitbrain.experiments.hunt import hunting
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.own_schedule import own_run
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget
+from splitbrain.experiments.cli.tools import hunt as command
+from splitbrain.experiments.define.spec.finding_header import Header
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.finding_header import Header
+from splitbrain.experiments.tools.search.counterexample.short_story import short_story
+from splitbrain.experiments.tools.search.counterexample.shrink.schedule import begins_ns
+from splitbrain.experiments.tools.search.hunt import hunting
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.own_schedule import own_run
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget
 
 FILE = {
     "name": "own",

@@ -6,21 +6,21 @@ from typing import Any
 import pytest
 
 from splitbrain.chaos.zoo import FACTS, MUTANTS
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.hunt import hunting
-from splitbrain.experiments.hunt import search as searching
-from splitbrain.experiments.hunt import target as targets
-from splitbrain.experiments.hunt.attempt import Attempt, Effort
-from splitbrain.experiments.hunt.hunting import hunt, read_target
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.properties import judges_of
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.hunt.target import HuntTarget, drawn_for
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.run import trial
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.load import read_extended
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.search.hunt import hunting
+from splitbrain.experiments.tools.search.hunt import search as searching
+from splitbrain.experiments.tools.search.hunt import target as targets
+from splitbrain.experiments.tools.search.hunt.attempt import Attempt, Effort
+from splitbrain.experiments.tools.search.hunt.hunting import hunt, read_target
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.properties import judges_of
+from splitbrain.experiments.tools.search.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.tools.search.hunt.target import HuntTarget, drawn_for
 
 BASE: dict[str, Any] = {
     "name": "small",

@@ -4,13 +4,13 @@ import pytest
 
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.counterexample.shrink.paths import leaves
-from splitbrain.experiments.counterexample.shrink.schedule import fault_of
-from splitbrain.experiments.hunt.real_time import in_real_time
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.spec.quantities import duration_ns
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.tools.search.counterexample.shrink.paths import leaves
+from splitbrain.experiments.tools.search.counterexample.shrink.schedule import fault_of
+from splitbrain.experiments.tools.search.hunt.real_time import in_real_time
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
 ETCD = {"etcd": {"clock": "virtual"}}
 ONE_SYSTEM = {"cluster": {"nodes": 3}, "system": ETCD, "workload": "register"}

@@ -6,13 +6,13 @@ from pathlib import Path
 import pytest
 from support.command import splitbrain
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.counterexample.document_services import server_names, services_in
-from splitbrain.experiments.counterexample.shrink.paths import at
-from splitbrain.experiments.counterexample.shrink.schedule import with_servers
-from splitbrain.experiments.counterexample.shrink.still_fails import mutant_path
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.search.counterexample.document_services import server_names, services_in
+from splitbrain.experiments.tools.search.counterexample.shrink.paths import at
+from splitbrain.experiments.tools.search.counterexample.shrink.schedule import with_servers
+from splitbrain.experiments.tools.search.counterexample.shrink.still_fails import mutant_path
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 CODE = """
 from splitbrain.actors.service import Service

@@ -4,8 +4,8 @@ import pytest
 
 import splitbrain
 from splitbrain.cluster.guard import watchdog
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.slow_code import Profile
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.slow_code import Profile
 
 STORE = """\
 import time

@@ -13,11 +13,15 @@ from support.plans.swarms import HUNTED, SWARMS
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.counterexample.document_services import server_names
-from splitbrain.experiments.hunt.adversaries.noise import ADD_UP
-from splitbrain.experiments.hunt.adversaries.table import ADDING_LOAD, ADVERSARIES, themes_for
-from splitbrain.experiments.hunt.strength import drawn
-from splitbrain.experiments.hunt.swarm import (
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.quantities import duration_ns
+from splitbrain.experiments.run.trial import plan_of, plan_of_drawn
+from splitbrain.experiments.tools.search.counterexample.document_services import server_names
+from splitbrain.experiments.tools.search.hunt.adversaries.noise import ADD_UP
+from splitbrain.experiments.tools.search.hunt.adversaries.table import ADDING_LOAD, ADVERSARIES, themes_for
+from splitbrain.experiments.tools.search.hunt.strength import drawn
+from splitbrain.experiments.tools.search.hunt.swarm import (
     Swarm,
     draw_document,
     judged_by,
@@ -26,10 +30,6 @@ from splitbrain.experiments.hunt.swarm import (
     swarm_of_mapping,
     with_mutant,
 )
-from splitbrain.experiments.run.trial import plan_of, plan_of_drawn
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.quantities import duration_ns
 
 SEEDS = st.integers(0, 1 << 40)
 

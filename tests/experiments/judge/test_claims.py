@@ -11,10 +11,10 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 from support.plans.small import plans_of
 
-from splitbrain.experiments.judge.claims import judge_claims
-from splitbrain.experiments.overview.claim_words import values_text
-from splitbrain.experiments.plan import ClaimPlan, Plan
-from splitbrain.experiments.store import Summary
+from splitbrain.experiments.define.plan import ClaimPlan, Plan
+from splitbrain.experiments.results.judge.claims import judge_claims
+from splitbrain.experiments.results.overview.claim_words import values_text
+from splitbrain.experiments.results.store import Summary
 
 
 def ran(claims: list[ClaimPlan], variant: str | None = None, **metrics: float) -> tuple[Any, Summary]:

@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from support.histories.final_reads import recording
 from support.plans.small import plans_of
 
-from splitbrain.experiments.judge import judge_run
-from splitbrain.experiments.judge.failed_final_reads import failed_final_reads_note
+from splitbrain.experiments.results.judge import judge_run
+from splitbrain.experiments.results.judge.failed_final_reads import failed_final_reads_note
 
 
 def with_answers(*answers):

@@ -11,7 +11,7 @@ import splitbrain
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import DISK_CALL_FAULTS, DiskCallAffected
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.judge.shortfalls import DISK_CALLS
+from splitbrain.experiments.results.judge.shortfalls import DISK_CALLS
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of

@@ -10,13 +10,13 @@ from support.plans.small import plans_of
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import Checker, needs
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.judge import judge_group, judge_run, named_checkers
-from splitbrain.experiments.overview.broken import what_broke
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.store import Summary
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.checkers import Checker, needs
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.judge import judge_group, judge_run, named_checkers
+from splitbrain.experiments.results.overview.broken import what_broke
+from splitbrain.experiments.results.store import Summary
 
 WORDS: dict[str, Any] = {"right": True, "wrong": False, "nobody-knows": "unknown"}
 

@@ -9,16 +9,16 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.judge import judge_group, judge_run
-from splitbrain.experiments.judge.claims import judge_claims
-from splitbrain.experiments.judge.lost_clients import lost_clients
-from splitbrain.experiments.overview.results import verdict_of
-from splitbrain.experiments.recording import Observed, Recording
-from splitbrain.experiments.recording.recording import FinalRecord
+from splitbrain.experiments.measure.recording import Observed, Recording
+from splitbrain.experiments.measure.recording.recording import FinalRecord
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.judge import judge_group, judge_run
+from splitbrain.experiments.results.judge.claims import judge_claims
+from splitbrain.experiments.results.judge.lost_clients import lost_clients
+from splitbrain.experiments.results.overview.results import verdict_of
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store.summary import LostClient
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.store import Summary
-from splitbrain.experiments.store.summary import LostClient
 
 SERVER, C1, C2 = 0, 3, 4
 KILLED = NodeStopped(killed_process=True)

@@ -3,8 +3,8 @@
 import pytest
 from support.command import splitbrain, write
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.one_client import NOTE, OF_SEVERAL
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.one_client import NOTE, OF_SEVERAL
 from splitbrain.experiments.run.trial import plan_of, try_plan
 
 LOCK = '''

@@ -9,9 +9,9 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.commands import commands, undone_commands
-from splitbrain.experiments.judge.schedule import schedule_verdict
-from splitbrain.experiments.recording import Observed, Recording
+from splitbrain.experiments.measure.checkers.internal.commands import commands, undone_commands
+from splitbrain.experiments.measure.recording import Observed, Recording
+from splitbrain.experiments.results.judge.schedule import schedule_verdict
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 

@@ -7,14 +7,14 @@ import pytest
 from click.testing import CliRunner
 
 import splitbrain
-from splitbrain.experiments.anomalies.contradictions import Contradiction, _leaders, _services, contradictions
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.cli.check import check as check_command
-from splitbrain.experiments.recording.connected import by_connected_services
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.measure.recording.connected import by_connected_services
+from splitbrain.experiments.results.anomalies.contradictions import Contradiction, _leaders, _services, contradictions
+from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.run.trial import judged_lines
-from splitbrain.experiments.store import find_run
-from splitbrain.experiments.store.source import opened
 
 WORKLOADS = [{"name": f"of-{name}", "service": name, "register": {"rate": "50/s", "keys": 2}} for name in "ab"]
 

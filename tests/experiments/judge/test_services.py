@@ -13,12 +13,12 @@ from splitbrain.actors.service import Service
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import Entry, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.expect import MalformedExpectation, parse
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import collected, long_history, many_events, record
-from splitbrain.experiments.recording.recording import ServiceInfo
-from splitbrain.experiments.recording.services import by_service, calls
+from splitbrain.experiments.measure.expect import MalformedExpectation, parse
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.measure.recording import collected, long_history, many_events, record
+from splitbrain.experiments.measure.recording.recording import ServiceInfo
+from splitbrain.experiments.measure.recording.services import by_service, calls
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
 
 MS = 1_000_000
 SHOP = Topology.of({"web": ("us",), "db": ("us", "us")}, clients=[("us", "web"), ("us", "db")])

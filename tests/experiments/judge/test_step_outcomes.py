@@ -4,12 +4,12 @@ import pytest
 from msgspec.structs import replace
 
 import splitbrain
-from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.report.commands import run_commands
-from splitbrain.experiments.report.run_page import run_page
-from splitbrain.experiments.spec.file_model import fields_of
-from splitbrain.experiments.spec.schedule import SteadyFile
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.define.spec.file_model import fields_of
+from splitbrain.experiments.define.spec.schedule import SteadyFile
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.report.commands import run_commands
+from splitbrain.experiments.views.report.run_page import run_page
 
 FILE = {
     "name": "steps",

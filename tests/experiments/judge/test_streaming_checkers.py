@@ -2,12 +2,12 @@
 
 import pytest
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.needs import verdict_of
-from splitbrain.experiments.judge.streaming_checkers import StreamingCheckers
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.needs import verdict_of
+from splitbrain.experiments.results.store.recorded import load_recording
 from splitbrain.experiments.run.execute import execute
+from splitbrain.experiments.run.streaming_checkers import StreamingCheckers
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.store.recorded import load_recording
 
 FOLLOWED = [name for name, checker in CHECKERS.items() if checker.follower is not None]
 

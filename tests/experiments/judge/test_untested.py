@@ -8,9 +8,9 @@ from support.command import splitbrain, write
 
 from splitbrain import run
 from splitbrain.actors.errors import outcome_of
-from splitbrain.experiments.judge.models import models_kept
-from splitbrain.experiments.judge.untested import IDLE, add_gaps, clauses_of, gaps_of
-from splitbrain.experiments.recording.long_history import LongHistory
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.results.judge.models import models_kept
+from splitbrain.experiments.results.judge.untested import IDLE, add_gaps, clauses_of, gaps_of
 
 STORE = """
 from splitbrain.nodes import Actor, KeyValue, Reply, Request

@@ -3,12 +3,12 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import long_history
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.measure.recording import long_history
+from splitbrain.experiments.results.store import tables
+from splitbrain.experiments.results.store.query import query
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.store import tables
-from splitbrain.experiments.store.query import query
 
 RAFT = {
     "name": "answers",

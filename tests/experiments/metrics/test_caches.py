@@ -3,8 +3,8 @@
 from support.histories.made import MS, WARM_UP_MS, figures
 
 from splitbrain.actors.events.caches import Refill
-from splitbrain.experiments.metrics import trusted
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.metrics import trusted
+from splitbrain.experiments.measure.recording import Observed
 
 
 def refills(*rows: tuple[int, int, str, int]) -> list[Observed]:

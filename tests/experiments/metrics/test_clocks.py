@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.metrics.clocks import lost_to_older
+from splitbrain.experiments.measure.metrics.clocks import lost_to_older
 
 TIMES = st.tuples(st.integers(0, 12), st.integers(1, 6))
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 
 def test_sagas_show_half_transfers_and_take_some_back(tmp_path: Path) -> None:

@@ -4,7 +4,7 @@ from support.histories.made import MS
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
-from splitbrain.experiments.metrics.false_conflicts import false_conflicts
+from splitbrain.experiments.measure.metrics.false_conflicts import false_conflicts
 
 
 def one(at_ms: int, function: str, value: Value = None, result: Value = None) -> Operation:

@@ -24,8 +24,8 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.cluster.journal import NodeStopped, ServerLoad, Traffic
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.recording import Observed, Unsent
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.recording import Observed, Unsent
 
 
 def counted(history: list[Operation], label: str = "", *, after_ms: int = WARM_UP_MS) -> list[Operation]:

@@ -9,11 +9,11 @@ from support.histories.long import lengthened
 
 from splitbrain.actors.history import Invoke, Operation, Return
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.metrics import columns, is_answered, measure, recoveries
-from splitbrain.experiments.metrics.recovery import first_returns
-from splitbrain.experiments.recording import Unsent, long_history
-from splitbrain.experiments.recording.collected import OperationCollector
-from splitbrain.experiments.recording.fault_hits import hits
+from splitbrain.experiments.measure.metrics import columns, is_answered, measure, recoveries
+from splitbrain.experiments.measure.metrics.recovery import first_returns
+from splitbrain.experiments.measure.recording import Unsent, long_history
+from splitbrain.experiments.measure.recording.collected import OperationCollector
+from splitbrain.experiments.measure.recording.fault_hits import hits
 
 FAULTS = st.lists(st.integers(0, made.DURATION_MS).map(made.fault), max_size=4)
 

@@ -8,11 +8,11 @@ from support.histories.long import on_disk
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.linearizable.checker import linearizable
-from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.metrics.fresh_registers import fresh_reads_by_age
-from splitbrain.experiments.metrics.stale_reads import EDGES_MS, stale_reads
-from splitbrain.experiments.recording import long_history, record
+from splitbrain.experiments.measure.checkers.linearizable.checker import linearizable
+from splitbrain.experiments.measure.metrics import METRICS, Sample
+from splitbrain.experiments.measure.metrics.fresh_registers import fresh_reads_by_age
+from splitbrain.experiments.measure.metrics.stale_reads import EDGES_MS, stale_reads
+from splitbrain.experiments.measure.recording import long_history, record
 
 MS = 1_000_000
 NAMES = ("stale_reads_share", "stale_age_max_ms")

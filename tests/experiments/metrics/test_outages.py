@@ -21,13 +21,13 @@ from support.histories.made import (
 from support.histories.one_by_one import CountedList
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.metrics import is_answered, outages, recoveries
-from splitbrain.experiments.metrics.columns import NEVER, OUTCOMES
-from splitbrain.experiments.metrics.outages import ServedBatches, Span, measured
-from splitbrain.experiments.metrics.phases import phases_in
-from splitbrain.experiments.metrics.recovery import recoveries_of
-from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.recording import Unsent
+from splitbrain.experiments.measure.metrics import is_answered, outages, recoveries
+from splitbrain.experiments.measure.metrics.columns import NEVER, OUTCOMES
+from splitbrain.experiments.measure.metrics.outages import ServedBatches, Span, measured
+from splitbrain.experiments.measure.metrics.phases import phases_in
+from splitbrain.experiments.measure.metrics.recovery import recoveries_of
+from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
+from splitbrain.experiments.measure.recording import Unsent
 
 LONG_MS = 40
 TICKS = range(DURATION_MS)

@@ -4,8 +4,8 @@ import numpy as np
 import pytest
 from support.plans.small import plans_of
 
-from splitbrain.experiments.metrics.pbs import Quorum, k_staleness, one_way_ns, stale_share, staleness_ends_ns
-from splitbrain.experiments.metrics.staleness import staleness_by_age
+from splitbrain.experiments.measure.metrics.pbs import Quorum, k_staleness, one_way_ns, stale_share, staleness_ends_ns
+from splitbrain.experiments.measure.metrics.staleness import staleness_by_age
 from splitbrain.experiments.run.in_memory import InMemoryRun
 
 

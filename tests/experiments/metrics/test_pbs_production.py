@@ -11,11 +11,11 @@ import pytest
 
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.models.distributions import draw_ns
-from splitbrain.experiments.metrics.stale_reads import EDGES_MS, stale_reads
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.measure.metrics.stale_reads import EDGES_MS, stale_reads
 from splitbrain.experiments.run.in_memory import InMemoryRun
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
 
 SAMPLES = 200_000
 WAN_MS = 75

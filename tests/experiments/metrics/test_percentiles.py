@@ -6,7 +6,7 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 
 TIMES = st.lists(st.integers(0, 10**12), min_size=1, max_size=60)
 SHARES = st.integers(1, 1000)

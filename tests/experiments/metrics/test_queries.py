@@ -13,13 +13,13 @@ from support.histories.long import lengthened
 from support.histories.made import FAR, MS, NEAR, TOPOLOGY, fault, operation, recording
 
 import splitbrain
-from splitbrain.experiments.metrics import METRICS, columns, measure, recoveries
-from splitbrain.experiments.metrics.phases import labelled_faults
-from splitbrain.experiments.metrics.queries import EVERYONE, whole_query
-from splitbrain.experiments.recording import Unsent, long_history
-from splitbrain.experiments.recording.answers import answered_in
-from splitbrain.experiments.store import load_recording, tables
-from splitbrain.experiments.store.query import query
+from splitbrain.experiments.measure.metrics import METRICS, columns, measure, recoveries
+from splitbrain.experiments.measure.metrics.phases import labelled_faults
+from splitbrain.experiments.measure.metrics.queries import EVERYONE, whole_query
+from splitbrain.experiments.measure.recording import Unsent, long_history
+from splitbrain.experiments.measure.recording.answers import answered_in
+from splitbrain.experiments.results.store import load_recording, tables
+from splitbrain.experiments.results.store.query import query
 
 END_MS = 12_000
 NO_SHRINKING = (Phase.explicit, Phase.generate)  # it takes minutes, since each attempt runs a query

@@ -1,8 +1,8 @@
 """When keys moved because the ring changed."""
 
 from splitbrain.actors.events.replicas import Background, Owned
-from splitbrain.experiments.metrics.replication import rebalancing
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.metrics.replication import rebalancing
+from splitbrain.experiments.measure.recording import Observed
 
 MS = 1_000_000
 

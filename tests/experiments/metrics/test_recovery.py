@@ -6,9 +6,9 @@ import pytest
 from msgspec.structs import replace
 from support.histories.made import MS, fault, operation, recording
 
-from splitbrain.experiments.metrics import measure, recoveries
-from splitbrain.experiments.metrics.reading import is_lower_bound
-from splitbrain.experiments.recording import Unsent
+from splitbrain.experiments.measure.metrics import measure, recoveries
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound
+from splitbrain.experiments.measure.recording import Unsent
 
 END_MS = 20_000
 

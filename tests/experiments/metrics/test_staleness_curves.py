@@ -1,7 +1,7 @@
 """Staleness by age: measured and predicted, a row each, under one head."""
 
 import splitbrain
-from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
+from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
 
 
 def run(measured: float, predicted: float) -> dict[str, float]:

@@ -7,9 +7,9 @@ import pytest
 
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.standbys import Promoted
-from splitbrain.experiments.metrics.sample import NoValue
-from splitbrain.experiments.metrics.standbys import STANDBYS, Loss, databases, lags_ns, losses
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.metrics.sample import NoValue
+from splitbrain.experiments.measure.metrics.standbys import STANDBYS, Loss, databases, lags_ns, losses
+from splitbrain.experiments.measure.recording import Observed
 
 MS = 1_000_000
 STORY = [

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.metrics import measure
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.metrics import measure
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 

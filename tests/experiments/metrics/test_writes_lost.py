@@ -6,9 +6,9 @@ from msgspec.structs import replace
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.actors.message import Value
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.recording import Observed, record
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.metrics import METRICS, Sample
+from splitbrain.experiments.measure.recording import Observed, record
 
 MS = 1_000_000
 

@@ -2,7 +2,7 @@
 
 from support.stores.compared_runs import stored
 
-from splitbrain.experiments.notebook.frames import summary_rows
+from splitbrain.experiments.views.notebook.frames import summary_rows
 
 
 def test_what_a_run_is_stands_in_its_own_columns_whatever_was_set() -> None:

@@ -6,8 +6,8 @@ import pytest
 from support.fabrics.scenario import RAFT, raft_setup, simulate
 
 from splitbrain.actors.protocols.raft.raft import Raft
-from splitbrain.experiments.notebook.plots import HEIGHT, PLOTS, WIDTH, Frame, Plot, spread
-from splitbrain.experiments.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.views.notebook.plots import HEIGHT, PLOTS, WIDTH, Frame, Plot, spread
 
 SVG = "{http://www.w3.org/2000/svg}"
 HOSTILE = "</title><script>alert(1)</script>"

@@ -2,7 +2,7 @@
 
 from types import SimpleNamespace as Server
 
-from splitbrain.experiments.orders.abstract_state import abstract_state
+from splitbrain.experiments.tools.search.orders.abstract_state import abstract_state
 
 
 def test_numbers_count_by_their_rank_and_servers_in_any_order():

@@ -6,13 +6,13 @@ from pathlib import Path
 import pytest
 from support.command import splitbrain
 
-from splitbrain.experiments.counterexample.any_timing import timing_note
-from splitbrain.experiments.hunt.order_space import timing_hint
-from splitbrain.experiments.orders.counterexample import save_order
-from splitbrain.experiments.plan.plan import decode, encode
+from splitbrain.experiments.define.plan.plan import decode, encode
+from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.spec.models import file_model
+from splitbrain.experiments.tools.search.counterexample.any_timing import timing_note
+from splitbrain.experiments.tools.search.hunt.order_space import timing_hint
+from splitbrain.experiments.tools.search.orders.counterexample import save_order
 
 KEY = "safe_with_any_timing"
 OWN = """

@@ -4,8 +4,8 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain.checks import Checker
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.orders.checks import holds_in_any_order, why_not_in_orders
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.tools.search.orders.checks import holds_in_any_order, why_not_in_orders
 
 SYSTEMS = """
 from splitbrain.nodes import Service

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.recording.recorder import Recorder
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.recording.recorder import Recorder
 
 EMPTY = replace(Recorder().told(Topology(("a", "a"), 1), 100, 0), models={"register": "register"})
 

@@ -9,14 +9,14 @@ from support.planted import Numbers, experiment
 
 from splitbrain.actors.client import Client
 from splitbrain.actors.election import RoleChanged
-from splitbrain.experiments.orders.counterexample import document_of, ordered, save_order
-from splitbrain.experiments.orders.coverage import Coverage
-from splitbrain.experiments.orders.fault_model import FaultModel
-from splitbrain.experiments.orders.probes import Probes
-from splitbrain.experiments.orders.random_order import as_noise, as_walk, in_bursts, in_rounds
-from splitbrain.experiments.orders.run import OrderRun
-from splitbrain.experiments.orders.traits import Traits
 from splitbrain.experiments.run.trial import CRASHED
+from splitbrain.experiments.tools.search.orders.counterexample import document_of, ordered, save_order
+from splitbrain.experiments.tools.search.orders.coverage import Coverage
+from splitbrain.experiments.tools.search.orders.fault_model import FaultModel
+from splitbrain.experiments.tools.search.orders.probes import Probes
+from splitbrain.experiments.tools.search.orders.random_order import as_noise, as_walk, in_bursts, in_rounds
+from splitbrain.experiments.tools.search.orders.run import OrderRun
+from splitbrain.experiments.tools.search.orders.traits import Traits
 
 pytestmark = pytest.mark.parametrize("strategy", [as_walk, in_rounds, as_noise, partial(in_bursts, traits=Traits())])
 

@@ -5,7 +5,7 @@ from support import moody
 from support.orders import assert_same_as_file, run_as_file, subject_of, walk
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.orders.counterexample import ordered
+from splitbrain.experiments.tools.search.orders.counterexample import ordered
 
 RAFT = {"name": "o", "cluster": {"nodes": 3}, "system": "raft", "workload": "register", "duration": "1s"}
 SYSTEMS = {

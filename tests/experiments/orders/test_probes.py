@@ -3,7 +3,7 @@
 import pytest
 from support import planted
 
-from splitbrain.experiments.orders.probes import Probes
+from splitbrain.experiments.tools.search.orders.probes import Probes
 
 
 def lines_of(probes):

@@ -7,23 +7,29 @@ from random import Random
 import pytest
 from support.command import ROOT
 
-from splitbrain.experiments.hunt.attempt import Effort
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.hunt.order_space import file_checks, order_document
-from splitbrain.experiments.hunt.orders import SeedWatch
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.hunt.search import search
-from splitbrain.experiments.hunt.target import read_for
-from splitbrain.experiments.orders.counterexample import document_of
-from splitbrain.experiments.orders.coverage import Coverage
-from splitbrain.experiments.orders.fault_model import FaultModel, Links
-from splitbrain.experiments.orders.partitions import HEALED, Partitions
-from splitbrain.experiments.orders.random_order import as_noise, as_walk, in_bursts, in_rounds, within_bounds
-from splitbrain.experiments.orders.round_style import draw_round_style
-from splitbrain.experiments.orders.run import OrderRun, Subject
-from splitbrain.experiments.orders.traits import Traits
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of_drawn
+from splitbrain.experiments.tools.search.hunt.attempt import Effort
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.hunt.order_space import file_checks, order_document
+from splitbrain.experiments.tools.search.hunt.orders import SeedWatch
+from splitbrain.experiments.tools.search.hunt.progress import Progress
+from splitbrain.experiments.tools.search.hunt.search import search
+from splitbrain.experiments.tools.search.hunt.target import read_for
+from splitbrain.experiments.tools.search.orders.counterexample import document_of
+from splitbrain.experiments.tools.search.orders.coverage import Coverage
+from splitbrain.experiments.tools.search.orders.fault_model import FaultModel, Links
+from splitbrain.experiments.tools.search.orders.partitions import HEALED, Partitions
+from splitbrain.experiments.tools.search.orders.random_order import (
+    as_noise,
+    as_walk,
+    in_bursts,
+    in_rounds,
+    within_bounds,
+)
+from splitbrain.experiments.tools.search.orders.round_style import draw_round_style
+from splitbrain.experiments.tools.search.orders.run import OrderRun, Subject
+from splitbrain.experiments.tools.search.orders.traits import Traits
 
 WITH_TRAITS = [partial(strategy, traits=Traits()) for strategy in (in_bursts, within_bounds)]
 STRATEGIES = pytest.mark.parametrize("strategy", [as_walk, in_rounds, as_noise, *WITH_TRAITS])

@@ -10,12 +10,12 @@ import pytest
 import splitbrain
 from splitbrain.actors.node import Actor
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.checkers.final_state.delays import held_up_in
-from splitbrain.experiments.plan.fault_traits import traits_of
-from splitbrain.experiments.plan.stored import UserClasses
-from splitbrain.experiments.recording.fault_traits import RELEASED_TRAITS, UNKNOWN
-from splitbrain.experiments.recording.pending_work import faults_in
-from splitbrain.experiments.store import find_run, load_recording
+from splitbrain.experiments.define.plan.fault_traits import traits_of
+from splitbrain.experiments.define.plan.stored import UserClasses
+from splitbrain.experiments.measure.checkers.final_state.delays import held_up_in
+from splitbrain.experiments.measure.recording.fault_traits import RELEASED_TRAITS, UNKNOWN
+from splitbrain.experiments.measure.recording.pending_work import faults_in
+from splitbrain.experiments.results.store import find_run, load_recording
 
 OWN = """
 from splitbrain.actors.service import Service

@@ -2,9 +2,9 @@
 
 import pytest
 
-from splitbrain.experiments.plan.layout import servers_by_region, users_by_region
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.plan.layout import servers_by_region, users_by_region
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 
 FILE = """name: layout
 cluster: {regions: {a: 2, b: 1}, latency: {a: {b: 20ms, c: 30ms}, b: {c: 40ms}}}

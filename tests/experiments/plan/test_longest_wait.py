@@ -6,9 +6,9 @@ import pytest
 import splitbrain
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.plan.actors import known_of_services
-from splitbrain.experiments.recording.old_facts import timeouts_ns
-from splitbrain.experiments.store import open_run
+from splitbrain.experiments.define.plan.actors import known_of_services
+from splitbrain.experiments.measure.recording.old_facts import timeouts_ns
+from splitbrain.experiments.results.store import open_run
 
 CODE = """
 from splitbrain.nodes import SECOND, Actor, DurationNs, DurationRangeNs, Request, Settings

@@ -9,11 +9,11 @@ import pytest
 
 from splitbrain.actors.node import Actor, invariant_hooks
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.plan.declarations import Declarations
-from splitbrain.experiments.plan.declared_values import UNREADABLE, NeedsRunning
-from splitbrain.experiments.plan.stand_ins import Module, Program
-from splitbrain.experiments.store.old_classes import _file_text
-from splitbrain.experiments.teaching.obfuscation import obfuscated_mutant
+from splitbrain.experiments.define.plan.declarations import Declarations
+from splitbrain.experiments.define.plan.declared_values import UNREADABLE, NeedsRunning
+from splitbrain.experiments.define.plan.stand_ins import Module, Program
+from splitbrain.experiments.results.store.old_classes import _file_text
+from splitbrain.experiments.tools.learn.teaching.obfuscation import obfuscated_mutant
 
 HEAD = """
 import msgspec, os, typing

@@ -2,8 +2,8 @@
 
 import pytest
 
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.timeline import bars
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.timeline import bars
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
 

@@ -11,13 +11,13 @@ from hypothesis import strategies as st
 from support.plans.small import SMALL, plans_of
 
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.plan import decode, encode
-from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.plan.unfold import seeds, unfold
+from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.plan.unfold import seeds, unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import setup_of
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.models import file_model
 
 
 def test_the_same_file_gives_the_same_plans_which_read_back(tmp_path: Path) -> None:

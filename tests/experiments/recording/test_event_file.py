@@ -14,12 +14,12 @@ from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.replicas import Trips
 from splitbrain.cluster.journal import Entry, NodeStarted
-from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import HeldEvents, LazyEvents, Observed, event_file, many_events, of_kinds
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.measure.recording import HeldEvents, LazyEvents, Observed, event_file, many_events, of_kinds
+from splitbrain.experiments.results.store import load_recording
+from splitbrain.experiments.results.store.recorded import Entries
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store import load_recording
-from splitbrain.experiments.store.recorded import Entries
 
 KINDS = (Committed, InGroup, RoleInGroup, Trips, NodeStarted)
 commits = st.builds(Committed, st.integers(1, 5), st.integers(1, 9))

@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.experiments.recording.fault_details import PLAIN, shown_detail
+from splitbrain.experiments.measure.recording.fault_details import PLAIN, shown_detail
 
 
 @pytest.mark.parametrize("fault", PLAIN)

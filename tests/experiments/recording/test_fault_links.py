@@ -13,9 +13,9 @@ from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.cluster.journal import NOBODY
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.hindered_clients import hinders_clients
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.store.recorded import recording_of
+from splitbrain.experiments.measure.checkers.internal.hindered_clients import hinders_clients
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.results.store.recorded import recording_of
 
 TOPOLOGY = Topology(("us", "us", "eu", "eu", "ap", "us", "eu"), 5)
 NAMES = ("n1", "n2", "n3", "n4", "n5", "clients in us", "clients in eu")

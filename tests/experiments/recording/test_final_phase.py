@@ -5,9 +5,9 @@ import pytest
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import NOBODY, FinalPhaseEntered, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.recording.final_phase import before_final_wait
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 
 
 def recorded(steps):

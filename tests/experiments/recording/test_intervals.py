@@ -5,7 +5,7 @@ from operator import itemgetter
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.recording.intervals import Intervals
+from splitbrain.experiments.measure.recording.intervals import Intervals
 
 TIMES = st.integers(0, 12)
 

@@ -14,9 +14,9 @@ from splitbrain.actors.history import Invoke, Return, operations
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.cli.export import WRITERS
-from splitbrain.experiments.recording import LazyEvents, databases, long_history, many_events, of_kinds, record
-from splitbrain.experiments.recording.long_history import LongHistory, by_key
-from splitbrain.experiments.store import tables
+from splitbrain.experiments.measure.recording import LazyEvents, databases, long_history, many_events, of_kinds, record
+from splitbrain.experiments.measure.recording.long_history import LongHistory, by_key
+from splitbrain.experiments.results.store import tables
 
 TOPOLOGY = Topology(("us-east-1",) * 4, 3)
 KINDS = (RoleChanged, Committed, NodeStarted)

@@ -10,9 +10,9 @@ from support.histories.long import on_disk
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.linearizable.recorded import linearizable_run
-from splitbrain.experiments.recording import long_history, partitioned
-from splitbrain.experiments.recording.long_history import LongHistory, by_key
+from splitbrain.experiments.measure.checkers.linearizable.recorded import linearizable_run
+from splitbrain.experiments.measure.recording import long_history, partitioned
+from splitbrain.experiments.measure.recording.long_history import LongHistory, by_key
 
 TOPOLOGY = Topology(("us-east-1",) * 4, 3)
 HELD = 8

@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.recording.stored_values import to_json, value_of
+from splitbrain.experiments.measure.recording.stored_values import to_json, value_of
 
 ATOMS = st.none() | st.booleans() | st.integers(-(2**63), 2**63 - 1) | st.text(max_size=5)
 

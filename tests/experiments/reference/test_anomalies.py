@@ -1,7 +1,7 @@
 """Checkers say which anomalies they find, by names that are explained."""
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.reference.anomalies import ANOMALIES
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.views.reference.anomalies import ANOMALIES
 
 
 def test_what_checkers_find_is_explained_and_what_is_explained_is_found() -> None:

@@ -11,17 +11,17 @@ from support.command import splitbrain
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.cli.run_view import OPERATION_COLUMNS
-from splitbrain.experiments.cli.services_table import COLUMNS
 from splitbrain.experiments.compare.comparison import Word
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.metrics.staleness_curves import HEAD
-from splitbrain.experiments.reference import file_keys, glossary
-from splitbrain.experiments.report.run_page import BY_REGION
-from splitbrain.experiments.spec.catalogue import CATALOG, path_of
-from splitbrain.experiments.spec.file_model import fields_of
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.define.spec.catalogue import CATALOG, path_of
+from splitbrain.experiments.define.spec.file_model import fields_of
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics.staleness_curves import HEAD
+from splitbrain.experiments.measure.workloads import WORKLOADS
+from splitbrain.experiments.views.reference import file_keys, glossary
+from splitbrain.experiments.views.report.run_page import BY_REGION
+from splitbrain.experiments.views.terminal.run_view import OPERATION_COLUMNS
+from splitbrain.experiments.views.terminal.services_table import COLUMNS
 
 TABLES = {
     "systems": SYSTEMS,

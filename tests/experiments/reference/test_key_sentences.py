@@ -5,7 +5,7 @@ import re
 import pytest
 from support.command import splitbrain
 
-from splitbrain.experiments.reference.file_keys import explanations
+from splitbrain.experiments.views.reference.file_keys import explanations
 
 
 def test_each_meaning_of_each_key_has_its_purpose_place_values_and_default() -> None:

@@ -6,13 +6,13 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.metric_titles import TITLES, title_of
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.reference import glossary
-from splitbrain.experiments.reference.terms import METRIC_OF_HEAD
-from splitbrain.experiments.reference.topics import topics_of
-from splitbrain.experiments.spec.catalogue import names_of_experiments
-from splitbrain.experiments.spec.messages import SIMILAR_SYSTEMS
+from splitbrain.experiments.define.spec.catalogue import names_of_experiments
+from splitbrain.experiments.define.spec.messages import SIMILAR_SYSTEMS
+from splitbrain.experiments.measure.metric_titles import TITLES, title_of
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.views.reference import glossary
+from splitbrain.experiments.views.reference.terms import METRIC_OF_HEAD
+from splitbrain.experiments.views.reference.topics import topics_of
 
 NAMES = {"experiments": names_of_experiments(), "systems": list(SYSTEMS)}
 

@@ -11,13 +11,13 @@ from support.histories.made import MS, recording
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.anomalies.anomaly import anomalies_of, anomaly_lines, lines_of
-from splitbrain.experiments.anomalies.wrong_reads import wrong_read
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.recording import Observed
-from splitbrain.experiments.store import find_run
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.measure.recording import Observed
+from splitbrain.experiments.results.anomalies.anomaly import anomalies_of, anomaly_lines, lines_of
+from splitbrain.experiments.results.anomalies.wrong_reads import wrong_read
+from splitbrain.experiments.results.store import find_run
 
 
 def at(time_ms, function, value=None, *, process=0, for_ms=1, outcome="ok"):

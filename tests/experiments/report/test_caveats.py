@@ -3,11 +3,11 @@
 import pytest
 from support.histories.made import MS, fault, operation, recording
 
-from splitbrain.experiments.metrics import Recovery, measure
-from splitbrain.experiments.overview.caveats import caveats, of_latencies, of_recoveries
-from splitbrain.experiments.recording.fault_hits import Hit
-from splitbrain.experiments.store.summary import Effects
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.metrics import Recovery, measure
+from splitbrain.experiments.measure.recording.fault_hits import Hit
+from splitbrain.experiments.measure.workloads.register import Register
+from splitbrain.experiments.results.overview.caveats import caveats, of_latencies, of_recoveries
+from splitbrain.experiments.results.store.summary import Effects
 
 METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecovered": 1.0}
 

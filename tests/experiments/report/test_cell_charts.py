@@ -11,11 +11,11 @@ from support.command import splitbrain, write
 from support.laws.history_sql import History
 from support.stores.chart_areas import cell_charts, heights
 
-from splitbrain.experiments.report.harm_areas import LEAST_HEIGHT
-from splitbrain.experiments.report.scene import scene_of
-from splitbrain.experiments.report.served import strips_in
-from splitbrain.experiments.store import find_run
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.report.harm_areas import LEAST_HEIGHT
+from splitbrain.experiments.views.report.scene import scene_of
+from splitbrain.experiments.views.report.served import strips_in
 
 BEGIN_MS, END_MS = 2_000, 8_000
 BASE = {

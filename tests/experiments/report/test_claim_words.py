@@ -3,9 +3,9 @@
 import msgspec
 import pytest
 
-from splitbrain.experiments.claims.statement import custom_statement
-from splitbrain.experiments.judge.claims import JudgedClaim, Measured
-from splitbrain.experiments.overview.claim_words import condition_text, measured_text, subject_text
+from splitbrain.experiments.results.judge.claims import JudgedClaim, Measured
+from splitbrain.experiments.results.overview.claim_words import condition_text, measured_text, subject_text
+from splitbrain.experiments.tools.learn.claims.statement import custom_statement
 
 HOLDS = {"id": "C1", "says": "so", "metric": "", "figure": "", "measured": None, "runs": 3, "because": ""}
 HOLDS |= {"verdict": "holds", "declared": "holds"}

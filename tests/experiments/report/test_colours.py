@@ -5,8 +5,8 @@ from itertools import combinations
 
 import pytest
 
-from splitbrain.experiments.report.harm_areas import LAYERS
-from splitbrain.experiments.report.page import FILES
+from splitbrain.experiments.views.report.harm_areas import LAYERS
+from splitbrain.experiments.views.report.page import FILES
 
 TEXTS = {
     "paper": ("ink", "soft", "faint", "accent", "ok", "bad", "unsure", "band-ink", "series-1", "series-2", "series-3"),

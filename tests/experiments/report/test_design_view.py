@@ -9,9 +9,9 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.compare.settings import Setting
-from splitbrain.experiments.report.setting_lines import lines_to_draw
-from splitbrain.experiments.ui.app import create_app
-from splitbrain.experiments.ui.guard import Guard
+from splitbrain.experiments.tools.ui.app import create_app
+from splitbrain.experiments.tools.ui.guard import Guard
+from splitbrain.experiments.views.report.setting_lines import lines_to_draw
 
 FILE = """
 name: week

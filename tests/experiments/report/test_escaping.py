@@ -12,10 +12,10 @@ from support.command import splitbrain, write
 from support.stores.damage import without_checksums
 from support.stores.made_runs import made_run
 
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.printable import printable
-from splitbrain.experiments.report.markup import Markup, data_block, h
-from splitbrain.experiments.store import Expected
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store import Expected
+from splitbrain.experiments.text.printable import printable
+from splitbrain.experiments.views.report.markup import Markup, data_block, h
 
 EVIL = "</script></title></style></pre><img src=x onerror=\"document.title='owned'\"><script>document.title='owned'"
 QUOTES = "\"'`><svg onload=alert(1)>"

@@ -10,17 +10,17 @@ from support.command import SMALL, splitbrain, write
 from support.stores.made_runs import made_run
 
 from splitbrain.cluster.models.latency import load_profile, profile_names
-from splitbrain.experiments.anomalies import contradictions
-from splitbrain.experiments.anomalies.contradictions import Interval
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.metrics import is_answered, recoveries
-from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
-from splitbrain.experiments.recording.fault_hits import hits
-from splitbrain.experiments.recording.leadership import beliefs
-from splitbrain.experiments.report import bands, coordinates, distribution, lanes, messages, series
-from splitbrain.experiments.report.intervals import laid_out
-from splitbrain.experiments.store import find_run, load_recording
-from splitbrain.experiments.store.source import Operations, opened
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.metrics import is_answered, recoveries
+from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.measure.recording.fault_hits import hits
+from splitbrain.experiments.measure.recording.leadership import beliefs
+from splitbrain.experiments.results.anomalies import contradictions
+from splitbrain.experiments.results.anomalies.contradictions import Interval
+from splitbrain.experiments.results.store import find_run, load_recording
+from splitbrain.experiments.results.store.source import Operations, opened
+from splitbrain.experiments.views.report import bands, coordinates, distribution, lanes, messages, series
+from splitbrain.experiments.views.report.intervals import laid_out
 
 NAMES = ("a", "b")
 

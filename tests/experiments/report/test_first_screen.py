@@ -5,11 +5,11 @@ from html import unescape
 
 from support.stores.made_store import make_run
 
-from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.compare.sides import Runs, by_point
-from splitbrain.experiments.report.bundle import by_interest
-from splitbrain.experiments.report.comparison_page import Drawn, sides_page
-from splitbrain.experiments.store import find_group
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.views.report.bundle import by_interest
+from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
 
 PASSED = Verdict(valid=True, checked=1)
 FAILED = Verdict(valid=False, checked=1, reason="order7 was charged twice")

@@ -5,9 +5,9 @@ import re
 from support.command import splitbrain, write
 from support.stores import made_harms as made
 
-from splitbrain.experiments.report import harms_view
-from splitbrain.experiments.report.harm_list import harm_list
-from splitbrain.experiments.store import find_group
+from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.views.report import harms_view
+from splitbrain.experiments.views.report.harm_list import harm_list
 
 PLACES = """
 name: places

@@ -5,10 +5,10 @@ from pathlib import Path
 
 from support.stores.made_store import make_run
 
-from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.compare import Runs
-from splitbrain.experiments.report import first_screen, verdicts
-from splitbrain.experiments.store import open_run
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.views.report import first_screen, verdicts
 
 STALE = {"linearizable": Verdict(valid=False, checked=9, reason="k1 is stale")}
 

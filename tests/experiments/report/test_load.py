@@ -2,10 +2,10 @@
 
 from support.command import splitbrain, write
 
-from splitbrain.experiments.report.load import load
-from splitbrain.experiments.report.run_page import Commands, run_page
-from splitbrain.experiments.store import find_run
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.report.load import load
+from splitbrain.experiments.views.report.run_page import Commands, run_page
 
 RUSH = """\
 name: rush

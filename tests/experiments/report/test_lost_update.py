@@ -4,9 +4,9 @@ from pathlib import Path
 
 from support.command import splitbrain, write
 
-from splitbrain.experiments.anomalies.contradictions import contradictions
-from splitbrain.experiments.store import find_run
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.results.anomalies.contradictions import contradictions
+from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.store.source import opened
 
 LOST = """\
 name: lost

@@ -4,14 +4,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from splitbrain.experiments.judge.claims import Measured
-from splitbrain.experiments.notebook.plots import spread
-from splitbrain.experiments.overview.claim_words import with_range
-from splitbrain.experiments.overview.formatting import format_metric, recovery_text
-from splitbrain.experiments.overview.leader_groups import leader_lines
-from splitbrain.experiments.overview.readings import WORST_OUTAGE, key_metrics, metric_text, over_runs
-from splitbrain.experiments.report.strips import strip
-from splitbrain.experiments.report.sweep_chart import Dot, sweep_chart
+from splitbrain.experiments.results.judge.claims import Measured
+from splitbrain.experiments.results.overview.claim_words import with_range
+from splitbrain.experiments.results.overview.formatting import format_metric, recovery_text
+from splitbrain.experiments.results.overview.leader_groups import leader_lines
+from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, key_metrics, metric_text, over_runs
+from splitbrain.experiments.views.notebook.plots import spread
+from splitbrain.experiments.views.report.strips import strip
+from splitbrain.experiments.views.report.sweep_chart import Dot, sweep_chart
 
 RECOVERY = "recovery_max_ms"
 

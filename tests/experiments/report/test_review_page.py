@@ -11,14 +11,14 @@ from support.command import splitbrain, write
 from support.stores.damage import without_checksums
 from support.stores.made_runs import made_run
 
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.report import bundle, overlay
-from splitbrain.experiments.report.breaks import breaks
-from splitbrain.experiments.report.meter_lines import meter_lines
-from splitbrain.experiments.report.series import Bins
-from splitbrain.experiments.store import find_group, open_run
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.results.store import find_group, open_run
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.report import bundle, overlay
+from splitbrain.experiments.views.report.breaks import breaks
+from splitbrain.experiments.views.report.meter_lines import meter_lines
+from splitbrain.experiments.views.report.series import Bins
 
 SHOP = """\
 from splitbrain.nodes import Service, ServiceSettings

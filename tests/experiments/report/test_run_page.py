@@ -11,7 +11,7 @@ from support.waiting import until
 
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, Journal
-from splitbrain.experiments.store import StoredRun, find_run, load_recording, open_run
+from splitbrain.experiments.results.store import StoredRun, find_run, load_recording, open_run
 
 SPLIT = """\
 name: split

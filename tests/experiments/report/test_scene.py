@@ -17,15 +17,15 @@ from splitbrain.cluster.control import Control
 from splitbrain.cluster.journal import Entry, NodeStopped
 from splitbrain.cluster.models.latency import load_profile
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.overview.fault_words import fault_title
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.report.chronicle import chronicle
-from splitbrain.experiments.report.cluster_picture import cluster_picture
-from splitbrain.experiments.report.fault_marks import rules
-from splitbrain.experiments.report.page import Page
-from splitbrain.experiments.report.scene import scene, scene_of
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.results.overview.fault_words import fault_title
+from splitbrain.experiments.results.store import find_run, load_recording, open_run, source
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store import find_run, load_recording, open_run, source
+from splitbrain.experiments.views.report.chronicle import chronicle
+from splitbrain.experiments.views.report.cluster_picture import cluster_picture
+from splitbrain.experiments.views.report.fault_marks import rules
+from splitbrain.experiments.views.report.page import Page
+from splitbrain.experiments.views.report.scene import scene, scene_of
 
 SECOND = 10**9
 RELEASED = Path(__file__).parents[2] / "released"

@@ -4,9 +4,9 @@ import pytest
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.report import overlay
-from splitbrain.experiments.store import find_group
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.report import overlay
 
 VARIANTS = """\
 variants:

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import splitbrain
-from splitbrain.experiments.overview.surfaces import surfaces
-from splitbrain.experiments.report.surfaces import drawn
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.overview.surfaces import surfaces
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.views.report.surfaces import drawn
 
 QUERY, WORKERS = "services.db.database.query", "services.db.database.workers"
 

@@ -7,12 +7,12 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.compare.sides import by_point
-from splitbrain.experiments.overview.tradeoff import Point, points_of
-from splitbrain.experiments.report import breaks
-from splitbrain.experiments.report.comparison_page import Drawn, sides_page
-from splitbrain.experiments.report.tradeoff_chart import LINE_PX, TITLE, tradeoff_chart
-from splitbrain.experiments.store import open_run
-from splitbrain.experiments.store.source import opened
+from splitbrain.experiments.results.overview.tradeoff import Point, points_of
+from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.report import breaks
+from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
+from splitbrain.experiments.views.report.tradeoff_chart import LINE_PX, TITLE, tradeoff_chart
 
 QUORUM = """
 name: quorum

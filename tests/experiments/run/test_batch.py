@@ -16,13 +16,13 @@ from support.plans.small import SMALL, plans_of
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.experiments.plan import Plan, encode
+from splitbrain.experiments.define.plan import Plan, encode
+from splitbrain.experiments.results.store import StoreError, create, runs
+from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import batch as batches
+from splitbrain.experiments.run.archive import unpack
 from splitbrain.experiments.run.batch import Batch, RunTask, ends_batch, run_batch, run_task
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.store import StoreError, create, runs
-from splitbrain.experiments.store.archive import unpack
-from splitbrain.experiments.store.index import entries
 
 
 @pytest.fixture
@@ -224,7 +224,7 @@ def test_runs_on_ray_overlap_only_while_they_wait_for_it(jobs, plans, tmp_path, 
     monkeypatch.setattr(batches, "execute", execute)
     monkeypatch.setattr(batches, "fabric_session", lambda *_: nullcontext())
     monkeypatch.setattr("splitbrain.experiments.run.overlap.cores", lambda: 2)
-    monkeypatch.setattr("splitbrain.cluster.live.memory._free_mb", lambda: 24_000)
+    monkeypatch.setattr("splitbrain.cluster.ray_fabric.memory._free_mb", lambda: 24_000)
     on_ray = [replace(plan, fabric="ray") for plan in plans]
     run_all(batch(on_ray, tmp_path, workers=jobs, keep_going=True))
     assert counts == [1] * 2 * len(plans)

@@ -8,17 +8,17 @@ from typing import Any
 import pytest
 
 from splitbrain.chaos.controller import Controller
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.internal.liveness import liveness_of
-from splitbrain.experiments.counterexample.resolve import explicit_document
-from splitbrain.experiments.formats import read_history
-from splitbrain.experiments.formats.writing import edn_lines, json_lines
-from splitbrain.experiments.plan.actors import client_pools, final_readers, topology_of
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan.actors import client_pools, final_readers, topology_of
+from splitbrain.experiments.define.spec import InvalidFile, overrides
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import load_spec
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.internal.liveness import liveness_of
+from splitbrain.experiments.measure.formats import read_history
+from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
-from splitbrain.experiments.spec import InvalidFile, overrides
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import load_spec
+from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
 
 LATENCY = {"us": {"eu": "20ms", "edge": "30ms"}, "eu": {"edge": "4ms"}}
 PLACED = {"rate": "100/s", "timeout": "300ms", "client_regions": {"us": "80%", "edge": "20%"}}

@@ -14,15 +14,15 @@ from msgspec.structs import replace
 
 import splitbrain
 from splitbrain.cluster.fabric import unwatched
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.store import checksums, open_run
+from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import equal_runs, runner
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.leader_places import TARGET_SETTINGS
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store import checksums, open_run
-from splitbrain.experiments.store.index import entries
 
 REGIONS = ("us-east-1", "us-east-2", "ca-central-1")
 SETTINGS = {"clock_jump": {"by": "1s"}, "delay": {"time": "100ms"}, "slow_fsync": {"time": "100ms"}}

@@ -15,20 +15,20 @@ from splitbrain.actors.workload import Call
 from splitbrain.cluster.journal import Journal, NodeStarted, NodeStopped
 from splitbrain.cluster.sim.fabric import loop_of
 from splitbrain.cluster.sim.simulation import Simulator
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.one_client import is_of_one_client
-from splitbrain.experiments.formats.writing import edn_lines, json_lines
-from splitbrain.experiments.judge.judge import Judged, judge_run
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.final_phase import final_reads, final_servers, ordinary_operations
-from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.recorder import record
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec.implied_defaults import read_experiment
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.one_client import is_of_one_client
+from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers, ordinary_operations
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.recording.recorder import record
+from splitbrain.experiments.measure.workloads.siblings import Siblings
+from splitbrain.experiments.results.judge.judge import Judged, judge_run
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
-from splitbrain.experiments.spec import InvalidFile, load_spec
-from splitbrain.experiments.spec.implied_defaults import read_experiment
-from splitbrain.experiments.workloads.siblings import Siblings
 
 PROGRAMS = Path(__file__).parents[2] / "support/programs"
 PAGE = Path(__file__).parents[3] / "docs/reference/clients.md"

@@ -10,11 +10,11 @@ from support.growth import grown, lines_run
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.schedule import Step
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import workload_of
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import workload_of
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec import load_spec
 
 KINDS = sorted((ROOT / "experiments" / "catalog").glob("hunt-*.yaml"))
 BUSY = ("hunt-transactions",)

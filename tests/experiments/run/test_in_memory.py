@@ -22,15 +22,15 @@ from splitbrain.cluster.sim.digest import BULK
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.observer import MessageObserver, Observer
 from splitbrain.compat.message_capture import capture_messages
-from splitbrain.experiments.counterexample.explanation import explained
-from splitbrain.experiments.counterexample.step_capture import execution_of
-from splitbrain.experiments.debugger.run import CapturedRun
-from splitbrain.experiments.maelstrom.line_capture import capture_lines
-from splitbrain.experiments.orders.run import OrderRun, Subject
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run import crash_points, in_memory
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import CRASHED, plan_of, title_of, try_document
-from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.tools.debug.debugger.run import CapturedRun
+from splitbrain.experiments.tools.maelstrom.line_capture import capture_lines
+from splitbrain.experiments.tools.search.counterexample.explanation import explained
+from splitbrain.experiments.tools.search.counterexample.step_capture import execution_of
+from splitbrain.experiments.tools.search.orders.run import OrderRun, Subject
 
 
 class Again(Message, frozen=True):
@@ -204,7 +204,7 @@ def test_a_finding_s_file_has_the_same_title(error, title, repeat):
 
 
 def test_a_story_cuts_a_run_off_without_a_failure(repeat, monkeypatch):
-    monkeypatch.setattr("splitbrain.experiments.counterexample.step_capture.MOST_BULKS", 1)
+    monkeypatch.setattr("splitbrain.experiments.tools.search.counterexample.step_capture.MOST_BULKS", 1)
     acts = repeat(100 * BULK)
     assert steps() == ""
     assert BULK < len(acts) <= 2 * BULK + 1

@@ -7,10 +7,10 @@ import yaml
 from support.plans.small import plans_of
 
 import splitbrain
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.metrics.final_reads import lost_writes
-from splitbrain.experiments.plan.key_rotation import rotation_of
-from splitbrain.experiments.recording.final_phase import final_reads, final_servers
+from splitbrain.experiments.define.plan.key_rotation import rotation_of
+from splitbrain.experiments.measure.metrics.final_reads import lost_writes
+from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import run_in_memory
 

@@ -14,12 +14,12 @@ MOST_GROWTH_MB = 12.0
 RUN = r"""
 import re, sys
 from pathlib import Path
-from splitbrain.experiments.recording import many_events
-from splitbrain.experiments.recording import long_history
+from splitbrain.experiments.measure.recording import many_events
+from splitbrain.experiments.measure.recording import long_history
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.checkers.linearizable import long, windows
+from splitbrain.experiments.measure.checkers.linearizable import long, windows
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store import tables
+from splitbrain.experiments.results.store import tables
 
 seconds, many, store = int(sys.argv[1]), int(sys.argv[2]), Path(sys.argv[3])
 for module in (long_history, long, tables):

@@ -7,8 +7,8 @@ import pytest
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import Progress, load_fabric
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan import actors as plan_actors
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.watched_director import ClusterSnapshot, WatchedDirector

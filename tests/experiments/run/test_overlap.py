@@ -10,8 +10,8 @@ from support.stores.stalled_runs import stalled_run, stalls
 from support.waiting import PATIENCE_S
 
 from splitbrain.cluster.fabric import unwatched
-from splitbrain.cluster.live import memory
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.cluster.ray_fabric import memory
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.run import overlap
 from splitbrain.experiments.run.batch import ends_batch
 from splitbrain.experiments.run.execute import Finished

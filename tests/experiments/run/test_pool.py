@@ -9,8 +9,8 @@ from collections.abc import Iterator
 import pytest
 from support.waiting import PATIENCE_S
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.run.pool import in_pools
+from splitbrain.experiments.text.bad_request import BadRequest
 
 
 @pytest.fixture

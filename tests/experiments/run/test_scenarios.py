@@ -15,9 +15,9 @@ from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.protocols.raft.raft import Raft
-from splitbrain.experiments.plan.code_digest import plan_digest
+from splitbrain.experiments.define.plan.code_digest import plan_digest
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.request import BadRequest, Changes, plans_of, plans_of_mapping
-from splitbrain.experiments.spec import InvalidFile
 
 BASE = {"name": "s", "cluster": {"nodes": 3}, "workload": {"register": {"rate": "20/s"}}, "duration": "2s"}
 VARIANTS = {"raft": {"system": "raft"}, "dynamo": {"system": "dynamo"}}
@@ -152,7 +152,7 @@ def test_a_group_is_not_continued_with_other_code(tmp_path, monkeypatch, folder,
 @needs_stepper
 @pytest.mark.parametrize("edit", ["", "# edited"])
 def test_a_group_of_a_program_is_continued_unless_it_was_edited(tmp_path, edit):
-    program = shutil.copy(ROOT / "experiments/examples/programs/echo.py", tmp_path)
+    program = shutil.copy(ROOT / "experiments/define/examples/programs/echo.py", tmp_path)
     file = BASE | {"system": {"program": {"command": program}}, "workload": {"echo": {"rate": "5/s"}}}
     file |= {"cluster": {"nodes": 1}, "scenarios": {"a": [], "b": []}}
     lost, kept = (run.stored.path for run in splitbrain.run(file, store=tmp_path / "runs", jobs=1).runs)

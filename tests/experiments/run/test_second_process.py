@@ -8,11 +8,11 @@ import msgspec
 import pytest
 
 from splitbrain.actors.protocols.raft.elections import Elections
-from splitbrain.experiments.recording import many_events
+from splitbrain.experiments.measure.recording import many_events
+from splitbrain.experiments.results.store import recorded, tables
 from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.store import recorded, tables
 
 DOCUMENT = {
     "name": "second",
@@ -68,7 +68,7 @@ def test_it_finds_the_same_of_a_run_that_it_expects_to_be_long(tmp_path, monkeyp
 
 
 OWN = """
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.workloads.register import Register
 
 class Bytes(Register, frozen=True):
     def call(self, rng, unique, seen):

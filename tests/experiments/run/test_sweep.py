@@ -8,13 +8,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.plans.small import SMALL
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.run import batch as batches
 from splitbrain.experiments.run.batch import Batch
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.sweep import Axis, Row, Sweep, axis_of, begin_sweep, plan_sweep, run_sweep, summarised
-from splitbrain.experiments.store import runs
+from splitbrain.experiments.text.bad_request import BadRequest
 
 AXES = [Axis("cluster.nodes", ("3", "5")), Axis("workload.register.keys", ("1", "2"))]
 

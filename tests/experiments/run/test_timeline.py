@@ -4,10 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 import splitbrain
-from splitbrain.experiments.metrics import columns
-from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.recording import long_history
-from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.measure.metrics import columns
+from splitbrain.experiments.measure.recording import long_history
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import find_runs
 
 CUT = {
     "name": "cut",

@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, plan_of, try_document
-from splitbrain.experiments.spec import InvalidFile
 
 DOCUMENT: dict[str, Any] = {
     "name": "trial",

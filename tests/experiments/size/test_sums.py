@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as some
 
-from splitbrain.experiments.expect import MalformedExpectation
-from splitbrain.experiments.size.sums import evaluate_sums
-from splitbrain.experiments.size.units import parse_quantity, readable, text_of
+from splitbrain.experiments.measure.expect import MalformedExpectation
+from splitbrain.experiments.tools.capacity.size.sums import evaluate_sums
+from splitbrain.experiments.tools.capacity.size.units import parse_quantity, readable, text_of
 
 UNITS = {"": (1, (0, 0, 0)), "%": (Fraction(1, 100), (0, 0, 0)), "ms": (Fraction(1, 1000), (1, 0, 0)),
          "day": (86400, (1, 0, 0)), "/s": (1, (-1, 0, 0)), "B": (1, (0, 1, 0)), "Gbit/s": (125_000_000, (-1, 1, 0)),

@@ -2,8 +2,8 @@
 
 import pytest
 
-from splitbrain.experiments.spec.load import load_spec
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.load import load_spec
+from splitbrain.experiments.define.spec.problem import InvalidFile
 
 FILE = "name: blank\ncluster: {nodes: 3}\nduration: 10s\nsystem:\n  raft:\nworkload:\n  register:\n"
 

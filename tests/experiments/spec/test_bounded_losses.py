@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.warning_table import Warn
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.warning_table import Warn
 
 VARIANTS = {"a": {"workload": "register"}, "b": {"workload": "set"}}
 

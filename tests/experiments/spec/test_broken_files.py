@@ -11,10 +11,10 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from support.plans.from_schema import SCHEMA, Broken, allowed, broken, valid
 
-from splitbrain.experiments.plan import decode, encode
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import InvalidFile, Spec, load_spec
-from splitbrain.experiments.spec.problem import Problem, path_text
+from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, Spec, load_spec
+from splitbrain.experiments.define.spec.problem import Problem, path_text
 
 VALIDATOR = jsonschema.Draft202012Validator(SCHEMA)
 QUIET = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.filter_too_much]

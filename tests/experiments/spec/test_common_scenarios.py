@@ -14,17 +14,17 @@ from support.command import splitbrain
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import MessageSent
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.document import read_tree, tree_of
+from splitbrain.experiments.define.spec.load import load_spec, spec_of
+from splitbrain.experiments.define.spec.points import COMMON
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.scenarios.places import PLACES
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.run.in_memory import InMemoryRun
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.document import read_tree, tree_of
-from splitbrain.experiments.spec.load import load_spec, spec_of
-from splitbrain.experiments.spec.points import COMMON
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.spec.scenarios.places import PLACES
 
 ROWS = read_tree(COMMON).plain()["scenarios"]
 OF_DEPENDENCIES = {name for name, row in ROWS.items() if row["places"] == "dependencies"}

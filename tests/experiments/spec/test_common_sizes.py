@@ -11,17 +11,17 @@ from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.harms.runs import against_calm
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.document import read_tree, tree_of
+from splitbrain.experiments.define.spec.load import load_spec, spec_of
+from splitbrain.experiments.define.spec.points import COMMON
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.scenarios.times import delay_ns
+from splitbrain.experiments.define.spec.scenarios.waits import settings_in_use
+from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.run.in_memory import InMemoryRun
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.document import read_tree, tree_of
-from splitbrain.experiments.spec.load import load_spec, spec_of
-from splitbrain.experiments.spec.points import COMMON
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.spec.scenarios.times import delay_ns
-from splitbrain.experiments.spec.scenarios.waits import settings_in_use
-from splitbrain.experiments.store import open_run
 
 ROWS = read_tree(COMMON).plain()["scenarios"]
 CLIENTS = {"rate": "10/s", "timeout": "200ms"}

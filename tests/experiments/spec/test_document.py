@@ -9,8 +9,8 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.spec.document import MAX_BYTES, MAX_DEPTH, MAX_VALUES, parse, read_tree, tree_of
-from splitbrain.experiments.spec.problem import InvalidFile, Problem
+from splitbrain.experiments.define.spec.document import MAX_BYTES, MAX_DEPTH, MAX_VALUES, parse, read_tree, tree_of
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 
 WORDS = st.text(alphabet=st.characters(codec="utf-8", categories=("L", "N", "P", "S", "Zs")), max_size=12).map(
     lambda text: unicodedata.normalize("NFC", text).replace("\u00a0", " ")

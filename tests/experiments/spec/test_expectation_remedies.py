@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.judge import judge_run
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.run.trial import plan_of, try_plan
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
 
 BASE = {"name": "s", "cluster": {"nodes": 3}, "workload": {"register": {"rate": "20/s"}}, "duration": "4s"}
 COLD = BASE | {"system": {"raft": {"election_timeout": "1s..2s"}}, "expect": ["latency_max_ms < 100ms"]}

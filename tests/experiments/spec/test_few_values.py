@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.spec.file_model import kind_of
+from splitbrain.experiments.define.spec.file_model import kind_of
 
 ANY = st.none() | st.booleans() | st.integers(-3, 3) | st.floats(-2, 2) | st.sampled_from(["all", "some", "1", ""])
 

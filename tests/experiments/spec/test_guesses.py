@@ -15,15 +15,15 @@ from hypothesis import strategies as st
 
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.cli.explain import explain
-from splitbrain.experiments.near_words import comes_near
-from splitbrain.experiments.spec import InvalidFile, load
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.hints.samples import sample_step
-from splitbrain.experiments.spec.hints.trial import MOST_REPORTED
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.parts import topology_of, workloads_of
-from splitbrain.experiments.spec.schedule_checks import check_step
+from splitbrain.experiments.define.spec import InvalidFile, load
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.hints.samples import sample_step
+from splitbrain.experiments.define.spec.hints.trial import MOST_REPORTED
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.experiments.define.spec.parts import topology_of, workloads_of
+from splitbrain.experiments.define.spec.schedule_checks import check_step
+from splitbrain.experiments.text.near_words import comes_near
 
 CLUSTER = {"regions": {"us-east-1": 2, "eu-west-1": 1}}
 BASE = {"name": "s", "cluster": CLUSTER, "system": "raft", "workload": "register", "duration": "20s"}

@@ -10,13 +10,13 @@ import pytest
 import yaml
 from support.command import ROOT, SMALL, splitbrain, write
 
-from splitbrain.experiments.hunt.swarm import put
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import Spec, load_spec, spec_of
+from splitbrain.experiments.define.spec.parts import systems_of
+from splitbrain.experiments.define.spec.setting_needs import NEEDS, RETRY
 from splitbrain.experiments.run.sweep import axis_of, plan_sweep
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import Spec, load_spec, spec_of
-from splitbrain.experiments.spec.parts import systems_of
-from splitbrain.experiments.spec.setting_needs import NEEDS, RETRY
+from splitbrain.experiments.tools.search.hunt.swarm import put
 
 STALENESS = SMALL.replace("system: raft", "system:\n  raft: {staleness: 300ms}")
 SAYS = "small.yaml:5: system.raft.staleness: it has no effect here; it needs reads: stale (warning)"

@@ -3,7 +3,7 @@
 import pytest
 from support.command import write
 
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.spec import load_spec
 
 CODE = """
 from splitbrain.actors.protocols.raft.raft import Raft

@@ -4,9 +4,9 @@ import pytest
 import yaml
 from support.stores.spied import Spied
 
-from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.spec import InvalidFile, load_spec
-from splitbrain.experiments.spec.keyspace_checks import odd_keyspaces
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec.keyspace_checks import odd_keyspaces
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
 
 FILE = """
 name: two

@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 from support.raft.placed import document_of
 
-from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
+from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
 
 
 def spec(text):

@@ -15,15 +15,15 @@ from splitbrain.actors.settings import MAX_INT64, Settings, Unit
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.hunt.swarm import swarm_of_mapping
+from splitbrain.experiments.define.spec import limits, quantities
+from splitbrain.experiments.define.spec.document import parse, tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.parts import WrongSettings, own_settings
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem, path_text
+from splitbrain.experiments.define.spec.schema import json_schema
+from splitbrain.experiments.define.spec.short_forms import bare_key
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.spec import limits, quantities
-from splitbrain.experiments.spec.document import parse, tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.parts import WrongSettings, own_settings
-from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
-from splitbrain.experiments.spec.schema import json_schema
-from splitbrain.experiments.spec.short_forms import bare_key
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
 
 SCHEMA = json_schema()
 BASE = {"name": "t", "cluster": {"nodes": 3}, "system": "raft", "workload": "register", "duration": "2s"}

@@ -8,13 +8,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.command import splitbrain
 
-from splitbrain.experiments.plan.scenarios import table_estimate
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.scenarios import table_estimate
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.scenarios.sample import sampled_places
 from splitbrain.experiments.run.equal_runs import key_of
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.spec.scenarios.sample import sampled_places
 
 REGIONS = ["us-east-1", "us-east-2", "us-west-1", "us-west-2", "eu-west-1", "eu-west-2", "eu-west-3", "ap-south-1"]
 FILE = {"name": "mine", "cluster": {"regions": REGIONS}, "system": "dynamo", "workload": {"register": {"rate": "5/s"}}}

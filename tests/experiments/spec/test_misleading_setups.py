@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.plan.actors import class_of
-from splitbrain.experiments.plan.plan import PartPlan
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.warning_table import Warn
+from splitbrain.experiments.define.plan.actors import class_of
+from splitbrain.experiments.define.plan.plan import PartPlan
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.warning_table import Warn
 
 US, EU = "us-east-1", "eu-west-1"
 

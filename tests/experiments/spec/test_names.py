@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.experiments.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
 
 FILE = """
 name: t

@@ -5,9 +5,9 @@ import pytest
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.settings import ClusterSettings
-from splitbrain.experiments.spec.fields import keys_of, values_of_keys
-from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE
-from splitbrain.experiments.spec.schedule import STEP_OTHERWISE
+from splitbrain.experiments.define.spec.fields import keys_of, values_of_keys
+from splitbrain.experiments.define.spec.models import CLUSTER_OTHERWISE
+from splitbrain.experiments.define.spec.schedule import STEP_OTHERWISE
 
 
 class NewStep(Step, frozen=True):

@@ -2,8 +2,8 @@
 
 import pytest
 
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 
 @pytest.mark.parametrize(

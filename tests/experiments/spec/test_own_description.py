@@ -3,7 +3,7 @@
 import pytest
 from support.command import SMALL
 
-from splitbrain.experiments.spec.load import load_spec
+from splitbrain.experiments.define.spec.load import load_spec
 
 
 @pytest.mark.parametrize(("line", "description"), [("", ""), ("description: Mine.", "Mine.")])

@@ -4,13 +4,13 @@ import pytest
 
 from splitbrain.actors.real.server import RealServer
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.counterexample.finding import made_absolute, made_relative
-from splitbrain.experiments.hunt.swarm import swarm_of
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.plan.user_files import user_files
-from splitbrain.experiments.spec.client_dirs import REAL_SYSTEMS
-from splitbrain.experiments.spec.load import load_spec, read_extended
-from splitbrain.experiments.spec.problem import InvalidFile
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.plan.user_files import user_files
+from splitbrain.experiments.define.spec.client_dirs import REAL_SYSTEMS
+from splitbrain.experiments.define.spec.load import load_spec, read_extended
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.tools.search.counterexample.finding import made_absolute, made_relative
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of
 
 FILE = """\
 name: shop

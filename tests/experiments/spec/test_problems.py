@@ -5,11 +5,11 @@ from typing import NamedTuple
 
 import pytest
 
-from splitbrain.experiments.spec import InvalidFile, Spec, load_spec
-from splitbrain.experiments.spec.load import MAX_PROBLEMS, MAX_RUNS
-from splitbrain.experiments.spec.models import MAX_NODES, MAX_REPEATS
-from splitbrain.experiments.spec.problem import MAX_SHOWN, Problem, path_text
-from splitbrain.experiments.spec.schedule import MAX_STEPS
+from splitbrain.experiments.define.spec import InvalidFile, Spec, load_spec
+from splitbrain.experiments.define.spec.load import MAX_PROBLEMS, MAX_RUNS
+from splitbrain.experiments.define.spec.models import MAX_NODES, MAX_REPEATS
+from splitbrain.experiments.define.spec.problem import MAX_SHOWN, Problem, path_text
+from splitbrain.experiments.define.spec.schedule import MAX_STEPS
 
 LINES = {
     "name": "name: t",

@@ -10,17 +10,17 @@ import pytest
 import yaml
 
 from splitbrain.experiments.compare.parameters import differences
-from splitbrain.experiments.explore.target import Bounds, read_target
-from splitbrain.experiments.hunt.own_schedule import own_run
-from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
-from splitbrain.experiments.plan.plan import decode, encode
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.define.plan.plan import decode, encode
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, load_spec, products
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import read_extended, spec_of
+from splitbrain.experiments.define.spec.messages import SYSTEM_OF_PRODUCT
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec import InvalidFile, load_spec, products
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import read_extended, spec_of
-from splitbrain.experiments.spec.messages import SYSTEM_OF_PRODUCT
+from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
+from splitbrain.experiments.tools.search.hunt.own_schedule import own_run
+from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
+from splitbrain.experiments.views.reference import glossary
 
 BASE = {"name": "like", "duration": "2s", "cluster": {"nodes": 3}, "workload": "register", "check": ["linearizable"]}
 ETCD, CASSANDRA = {"raft": {"like": "etcd"}}, {"dynamo": {"like": "cassandra"}}
@@ -174,7 +174,7 @@ def test_null_turns_the_product_off():
 def test_each_form_of_a_workload_gets_the_keys_that_it_has(tmp_path, changed, workload, routing):
     changed("cassandra", workload={"routing": {"failover": "region"}, "zipf_of_another_workload": 1})
     (tmp_path / "own.py").write_text(
-        "from splitbrain.experiments.workloads import WORKLOADS\n"
+        "from splitbrain.experiments.measure.workloads import WORKLOADS\n"
         "class Plain(WORKLOADS['register'], frozen=True): pass\n"
         "class Routed(Plain, frozen=True, kw_only=True):\n"
         "    routing: str = 'own'\n"

@@ -11,12 +11,12 @@ from hypothesis import strategies as st
 from splitbrain.actors.settings import Settings, Unit
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.spec import quantities
-from splitbrain.experiments.spec.document import scalar
-from splitbrain.experiments.spec.fields import settings_model
-from splitbrain.experiments.spec.parts import settings_of
-from splitbrain.experiments.spec.setting_text import duration_text, value_text
-from splitbrain.experiments.workloads import WORKLOADS
+from splitbrain.experiments.define.spec import quantities
+from splitbrain.experiments.define.spec.document import scalar
+from splitbrain.experiments.define.spec.fields import settings_model
+from splitbrain.experiments.define.spec.parts import settings_of
+from splitbrain.experiments.define.spec.setting_text import duration_text, value_text
+from splitbrain.experiments.measure.workloads import WORKLOADS
 
 ANY = st.one_of(
     st.none(), st.booleans(), st.integers(), st.floats(), st.text(max_size=20), st.lists(st.integers(), max_size=2),

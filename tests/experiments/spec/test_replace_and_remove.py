@@ -5,12 +5,12 @@ import json
 import jsonschema
 import pytest
 
-from splitbrain.experiments.debugger.document import _of_plan
-from splitbrain.experiments.plan import decode, encode
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import InvalidFile, load_spec
-from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.spec.schema import json_schema
+from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec.load import read_extended
+from splitbrain.experiments.define.spec.schema import json_schema
+from splitbrain.experiments.tools.debug.debugger.document import _of_plan
 
 US, EU, AP = "us-east-1", "eu-west-1", "ap-southeast-1"
 BASE = {

@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 from support.command import splitbrain
 
 from splitbrain.cluster.models.latency import Profile
-from splitbrain.experiments.plan import decode, encode
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import InvalidFile, Spec, load_spec
-from splitbrain.experiments.spec.latency import written_profile
-from splitbrain.experiments.spec.round_trips import read_round_trips
+from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, Spec, load_spec
+from splitbrain.experiments.define.spec.latency import written_profile
+from splitbrain.experiments.define.spec.round_trips import read_round_trips
 
 US = 1_000
 REGIONS = ("berlin", "Malmö", "us-east-1", "Rio de Janeiro")

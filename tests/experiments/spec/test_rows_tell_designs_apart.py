@@ -6,10 +6,10 @@ from typing import NamedTuple
 import pytest
 
 from splitbrain import run
-from splitbrain.experiments.harms.severity import GRAVE, total_severity
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.scenarios.rows import rows_of
-from splitbrain.experiments.survival.builder import survival_of
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.scenarios.rows import rows_of
+from splitbrain.experiments.results.harms.severity import GRAVE, total_severity
+from splitbrain.experiments.results.survival.builder import survival_of
 
 CALM = "no-fault"
 

@@ -11,17 +11,17 @@ from msgspec.structs import asdict, replace
 from support.command import splitbrain
 
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.experiments.overview.fault_words import fault_title
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import RETITLED, row_title
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.scenarios import RETITLED, row_title
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.scenario import title_at
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.results.overview.fault_words import fault_title
+from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.stored_sweeps import PlanIndex
-from splitbrain.experiments.scenario import title_at
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.store import find_runs
 
 FILE = {
     "name": "titles",

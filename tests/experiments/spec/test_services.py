@@ -3,9 +3,9 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
 
 TWO = """
 name: two

@@ -7,15 +7,15 @@ import pytest
 from msgspec.structs import replace
 
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.debugger.target import needs_trust
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import InvalidFile, load_spec
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.hints.samples import sample_step
-from splitbrain.experiments.spec.load import source_of
-from splitbrain.experiments.spec.relative_paths import resolve_paths
-from splitbrain.experiments.spec.schema import json_schema
-from splitbrain.experiments.spec.short_forms import expanded
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.hints.samples import sample_step
+from splitbrain.experiments.define.spec.load import source_of
+from splitbrain.experiments.define.spec.relative_paths import resolve_paths
+from splitbrain.experiments.define.spec.schema import json_schema
+from splitbrain.experiments.define.spec.short_forms import expanded
+from splitbrain.experiments.tools.debug.debugger.target import needs_trust
 
 US, EU = "us-east-1", "eu-west-1"
 BASE = {"name": "s", "cluster": {"regions": {US: 3}}, "system": "raft", "workload": "register", "duration": "9s"}

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
 
 FILE = """
 name: x

@@ -7,13 +7,13 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain import run
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.spec.document import read_tree, tree_of
-from splitbrain.experiments.spec.load import load_spec, spec_of
-from splitbrain.experiments.spec.points import BUILT_IN
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.survival.builder import survival_of
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.document import read_tree, tree_of
+from splitbrain.experiments.define.spec.load import load_spec, spec_of
+from splitbrain.experiments.define.spec.points import BUILT_IN
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.results.survival.builder import survival_of
 
 ROWS = {name: row for name, row in read_tree(BUILT_IN["thorough"]).plain()["scenarios"].items() if name != "extends"}
 CALM = {"places": "cluster", "chaos": []}

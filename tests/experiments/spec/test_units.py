@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from support.command import ROOT, splitbrain, write
 
-from splitbrain.experiments.spec.load import load_spec
+from splitbrain.experiments.define.spec.load import load_spec
 
 FILE = """name: small
 cluster: {nodes: 3}

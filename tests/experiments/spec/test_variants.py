@@ -8,11 +8,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.spec import InvalidFile, Spec, load_spec
-from splitbrain.experiments.spec.document import parse, tree_of
-from splitbrain.experiments.spec.overrides import assigned, at_path, merged, unfolded_paths
-from splitbrain.experiments.spec.parts import regions_of
-from splitbrain.experiments.spec.points import MAX_POINTS, combinations
+from splitbrain.experiments.define.spec import InvalidFile, Spec, load_spec
+from splitbrain.experiments.define.spec.document import parse, tree_of
+from splitbrain.experiments.define.spec.overrides import assigned, at_path, merged, unfolded_paths
+from splitbrain.experiments.define.spec.parts import regions_of
+from splitbrain.experiments.define.spec.points import MAX_POINTS, combinations
 
 BASE = """\
 name: base

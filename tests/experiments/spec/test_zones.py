@@ -10,12 +10,12 @@ from support import command
 import splitbrain
 from splitbrain.cluster.models.hosts import region_resources
 from splitbrain.cluster.models.latency import load_profile, zones_among
-from splitbrain.experiments.harms.user_names import short_regions
-from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.spec.latency import latency
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.results.harms.user_names import short_regions
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.latency import latency
-from splitbrain.experiments.spec.problem import InvalidFile
 
 US, EU = ["us-east-1a", "us-east-1b", "us-east-1c"], ["eu-west-1a", "eu-west-1b"]
 

@@ -16,11 +16,7 @@ from support.stores.damage import flip, without_checksums
 
 from splitbrain import load_run
 from splitbrain.cluster.engine.flight import flights_of
-from splitbrain.experiments.claims.runs import finished
-from splitbrain.experiments.hunt import saved_progress
-from splitbrain.experiments.hunt.progress import Progress
-from splitbrain.experiments.size.measured import groups_of
-from splitbrain.experiments.store import (
+from splitbrain.experiments.results.store import (
     StoreError,
     checksums,
     folder,
@@ -29,14 +25,18 @@ from splitbrain.experiments.store import (
     open_run,
     verified,
 )
-from splitbrain.experiments.store.checksums import CHECKSUMS
-from splitbrain.experiments.store.errors import DamagedRun
-from splitbrain.experiments.store.index import entries
-from splitbrain.experiments.store.parquet_check import damage_of
-from splitbrain.experiments.store.tables import EVENTS, HISTORY, HISTORY_COLUMNS, METRICS
-from splitbrain.experiments.store.verified import verify_record
-from splitbrain.experiments.tip import probes
-from splitbrain.experiments.tip.recovery import WorkloadCounts
+from splitbrain.experiments.results.store.checksums import CHECKSUMS
+from splitbrain.experiments.results.store.errors import DamagedRun
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.parquet_check import damage_of
+from splitbrain.experiments.results.store.tables import EVENTS, HISTORY, HISTORY_COLUMNS, METRICS
+from splitbrain.experiments.results.store.verified import verify_record
+from splitbrain.experiments.tools.capacity.size.measured import groups_of
+from splitbrain.experiments.tools.capacity.tip import probes
+from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts
+from splitbrain.experiments.tools.learn.claims.runs import finished
+from splitbrain.experiments.tools.search.hunt import saved_progress
+from splitbrain.experiments.tools.search.hunt.progress import Progress
 
 RELEASED = Path(__file__).parents[2] / "released"
 PLAN, SUMMARY = "plan.json", "summary.json"
@@ -160,7 +160,7 @@ def test_a_damaged_plan_does_not_change_what_the_names_stand_for(last: Path) -> 
 
 
 def test_a_repaired_run_is_listed_again(last: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("splitbrain.experiments.store.index.SETTLED_NS", 0)
+    monkeypatch.setattr("splitbrain.experiments.results.store.index.SETTLED_NS", 0)
     (last.parent / ".index").unlink()
     for state in ("unreadable", "complete"):
         flip(last / CHECKSUMS, 999)
@@ -221,7 +221,9 @@ def test_a_run_that_ends_while_it_is_verified_is_whole(last: Path, monkeypatch: 
 
 
 def test_journals_that_are_left_beside_the_tables_are_not_read(last: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("splitbrain.experiments.recording.many_events.MANY", 1)  # so that events are read at each use
+    monkeypatch.setattr(
+        "splitbrain.experiments.measure.recording.many_events.MANY", 1
+    )  # so that events are read at each use
     whole = list(load_recording(last).events)
     (last / folder.JOURNALS).mkdir()
     (last / folder.JOURNALS / "sim.msgpack").touch()

@@ -12,13 +12,13 @@ from support.command import ended, splitbrain, start, write
 
 from splitbrain.experiments.compare import builder
 from splitbrain.experiments.compare.sides import Runs, by_design
-from splitbrain.experiments.harms import impact
-from splitbrain.experiments.plan.stored import to_run
-from splitbrain.experiments.report import bundle
-from splitbrain.experiments.store import cache_files, derived, find_runs
-from splitbrain.experiments.store.cache_files import CACHE, Cached, read_cached, write_cached
-from splitbrain.experiments.store.derived import key_of, remembered, remembered_of_runs
-from splitbrain.experiments.store.removal import size_text
+from splitbrain.experiments.define.plan.stored import to_run
+from splitbrain.experiments.results.harms import impact
+from splitbrain.experiments.results.store import cache_files, derived, find_runs
+from splitbrain.experiments.results.store.cache_files import CACHE, Cached, read_cached, write_cached
+from splitbrain.experiments.results.store.derived import key_of, remembered, remembered_of_runs
+from splitbrain.experiments.results.store.removal import size_text
+from splitbrain.experiments.views.report import bundle
 
 TABLE = """\
 name: table

@@ -13,8 +13,8 @@ from splitbrain.actors.history import CallEnded, Invoke, Return
 from splitbrain.actors.message import Event
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import NOBODY, NodeStarted, NodeStopped
-from splitbrain.experiments.store.event_rows import EVENT_COLUMNS, EventRows, QuickRows
-from splitbrain.experiments.store.parquet_file import ParquetFile
+from splitbrain.experiments.results.store.event_rows import EVENT_COLUMNS, EventRows, QuickRows
+from splitbrain.experiments.results.store.parquet_file import ParquetFile
 
 
 class Told(Event, frozen=True):

@@ -9,8 +9,8 @@ from support.command import splitbrain, write
 from support.requirements import skip_without
 
 from splitbrain.actors.protocols.raft.raft import Raft
+from splitbrain.experiments.results.store import query, tables
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.store import query, tables
 
 
 def no_space(*_: object, **__: object) -> None:

@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from support.stores.made_store import make_run
 from support.waiting import PATIENCE_S
 
-from splitbrain.experiments.store import StoreError, index, marks
-from splitbrain.experiments.store.index import INDEX, LOCK, PLAN, SUMMARY, Entry, entries
+from splitbrain.experiments.results.store import StoreError, index, marks
+from splitbrain.experiments.results.store.index import INDEX, LOCK, PLAN, SUMMARY, Entry, entries
 
 ROOT = Path(__file__).resolve().parents[3]
 AGES_AGO_NS = 1_600_000_000_000_000_000
@@ -163,8 +163,8 @@ def test_drafts_and_other_folders_are_no_runs(store: Path) -> None:
 LOOKS = """
 import sys
 from pathlib import Path
-from splitbrain.experiments.store import marks
-from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.results.store import marks
+from splitbrain.experiments.results.store.index import entries
 store, tag = Path(sys.argv[1]), sys.argv[2]
 for _ in range(25):
     rows = entries(store)

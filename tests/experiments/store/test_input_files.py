@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from splitbrain.experiments.store import input_files
-from splitbrain.experiments.store.input_files import changed_since, snapshot_of
-from splitbrain.experiments.store.inputs import Build, keep_inputs, note_edits, standing, this_build
+from splitbrain.experiments.results.store import input_files
+from splitbrain.experiments.results.store.input_files import changed_since, snapshot_of
+from splitbrain.experiments.results.store.inputs import Build, keep_inputs, note_edits, standing, this_build
 
 TICK_S = 0.011  # of the clock that dates files
 DEEP = "data/runs/.deep"
@@ -74,7 +74,7 @@ def test_stores_caches_and_the_same_content_change_nothing(take, tmp_path):
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 def test_redirections_and_tee_are_outputs(tmp_path):
-    code = "from splitbrain.experiments.store.output_files import *; print(*output_files())"
+    code = "from splitbrain.experiments.results.store.output_files import *; print(*output_files())"
     script = '(until [ -e log ]; do sleep 0.01; done; "$0" -c "$1") 2> errors | tee log'
     printed = subprocess.check_output(["sh", "-c", script, sys.executable, code], cwd=tmp_path, text=True)
     assert {str(tmp_path / "log"), str(tmp_path / "errors")} <= set(printed.split())

@@ -5,8 +5,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
-from splitbrain.experiments.store import StoreError, create, find_group, find_run, find_runs
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.results.store import StoreError, create, find_group, find_run, find_runs
 
 PLAN = Plan(
     experiment="election",
@@ -23,7 +23,7 @@ IDS = ("aaaa0001", "aaaa0002", "bbbb0003", "cccc0004", "dddd0005")
 def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Four runs, in this order; the second and third are one group."""
     ids = iter(IDS)
-    monkeypatch.setattr("splitbrain.experiments.store.folder.secrets.token_hex", lambda _: next(ids))
+    monkeypatch.setattr("splitbrain.experiments.results.store.folder.secrets.token_hex", lambda _: next(ids))
     for group in ("g1", "g2", "g2", "g3"):
         with create(tmp_path, PLAN, group=group):
             pass

@@ -72,7 +72,7 @@ class Down(Fault, frozen=True):
         return Injected((1,), "n2 down", control.crash((1,)))
 """
 CELL = """
-from splitbrain.experiments.checkers.linearizable.models import REFUSED
+from splitbrain.experiments.measure.checkers.linearizable.models import REFUSED
 
 
 class Cell:

@@ -9,11 +9,11 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.requirements import skip_without
 
-from splitbrain.experiments.store import parquet_columns, parquet_file
-from splitbrain.experiments.store.parquet_check import damage_of
-from splitbrain.experiments.store.parquet_file import ParquetFile
-from splitbrain.experiments.store.seconds import EACH_SECOND, SECOND_COLUMNS, SOURCE, each_second
-from splitbrain.experiments.store.tables import HISTORY_COLUMNS, write_rows
+from splitbrain.experiments.results.store import parquet_columns, parquet_file
+from splitbrain.experiments.results.store.parquet_check import damage_of
+from splitbrain.experiments.results.store.parquet_file import ParquetFile
+from splitbrain.experiments.results.store.seconds import EACH_SECOND, SECOND_COLUMNS, SOURCE, each_second
+from splitbrain.experiments.results.store.tables import HISTORY_COLUMNS, write_rows
 
 VALUES = {
     "BOOLEAN": st.booleans(),

@@ -16,16 +16,16 @@ from support.stores.damage import without_checksums
 import splitbrain
 from splitbrain.actors.election import RoleChanged
 from splitbrain.cluster import user_class, user_modules
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.judge import judge_run
-from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.plan import imported_events
-from splitbrain.experiments.plan.parameters import parameters_of
-from splitbrain.experiments.plan.timeline import describe
+from splitbrain.experiments.define import plan as plans
+from splitbrain.experiments.define.plan import imported_events
+from splitbrain.experiments.define.plan.parameters import parameters_of
+from splitbrain.experiments.define.plan.timeline import describe
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.results.judge import judge_run
+from splitbrain.experiments.results.store import folder as folders
+from splitbrain.experiments.results.store import user_classes
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.store import folder as folders
-from splitbrain.experiments.store import user_classes
 
 OWN = Path(__file__).with_name("own")
 COMMANDS = (

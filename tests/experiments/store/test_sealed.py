@@ -3,12 +3,12 @@
 import duckdb
 import pytest
 
-from splitbrain.experiments.recording import Recorder
+from splitbrain.experiments.measure.recording import Recorder
+from splitbrain.experiments.results.store import tables
+from splitbrain.experiments.results.store.recorded import JOURNALS
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.recorder import RunRecorder
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.store import tables
-from splitbrain.experiments.store.recorded import JOURNALS
 
 DOCUMENT = {
     "name": "sealed",

@@ -15,11 +15,10 @@ from support.stores.damage import without_checksums
 
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import Journal
-from splitbrain.experiments import plan as plans
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
-from splitbrain.experiments.recording import many_events, recording
-from splitbrain.experiments.run.runner import run_plan
-from splitbrain.experiments.store import (
+from splitbrain.experiments.define import plan as plans
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.measure.recording import many_events, recording
+from splitbrain.experiments.results.store import (
     OpenRun,
     StoreError,
     Summary,
@@ -32,7 +31,8 @@ from splitbrain.experiments.store import (
     tables,
     unreadable,
 )
-from splitbrain.experiments.store.recorded import JOURNALS, drop_journals
+from splitbrain.experiments.results.store.recorded import JOURNALS, drop_journals
+from splitbrain.experiments.run.runner import run_plan
 
 ROOT = Path(__file__).resolve().parents[3]
 

@@ -23,9 +23,9 @@ from splitbrain.cluster.journal import (
     Traffic,
 )
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording import record
-from splitbrain.experiments.recording.stored_values import all_to_json, to_json, value_of
-from splitbrain.experiments.store import tables
+from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.measure.recording.stored_values import all_to_json, to_json, value_of
+from splitbrain.experiments.results.store import tables
 
 TOPOLOGY = Topology(("us-east-1", "eu-west-1", "us-east-1", "eu-west-1"), 2)
 EVENTS = (Committed, LogChanged, Invoke, Return)

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from splitbrain.experiments.results.store.what_ran import what_ran, what_sides_ran
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store.what_ran import what_ran, what_sides_ran
 
 US, EU, AP = "us-east-1", "eu-west-1", "ap-southeast-1"
 NINE = (US, EU, AP, "us-east-2", "us-west-2", "eu-west-2", "eu-central-1", "ap-northeast-1", "sa-east-1")

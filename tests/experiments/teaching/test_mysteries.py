@@ -5,10 +5,10 @@ from functools import cache
 import pytest
 
 from splitbrain.chaos.zoo import huntable
-from splitbrain.experiments.hunt.hunting import target_in
-from splitbrain.experiments.hunt.swarm import swarm_of
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.teaching.mystery import HUNTED
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.learn.teaching.mystery import HUNTED
+from splitbrain.experiments.tools.search.hunt.hunting import target_in
+from splitbrain.experiments.tools.search.hunt.swarm import swarm_of
 
 
 @cache

@@ -6,17 +6,17 @@ import pytest
 from support.command import splitbrain as command
 from support.debugging import RAFT, session_of
 
-from splitbrain.experiments.counterexample.finding import write_finding
-from splitbrain.experiments.hunt.hunting import read_target
-from splitbrain.experiments.orders import nearby
-from splitbrain.experiments.orders.counterexample import document_of, save_order
-from splitbrain.experiments.orders.run import Subject
+from splitbrain.experiments.define.spec.document import read_tree
+from splitbrain.experiments.define.spec.finding_header import Header
 from splitbrain.experiments.run.trial import plan_of, try_document
-from splitbrain.experiments.spec.document import read_tree
-from splitbrain.experiments.spec.finding_header import Header
-from splitbrain.experiments.testing.hunts import Counterexamples
-from splitbrain.experiments.testing.renames import new_names, with_names
-from splitbrain.experiments.testing.saved import Saved, hunted_in
+from splitbrain.experiments.tools.search.counterexample.finding import write_finding
+from splitbrain.experiments.tools.search.hunt.hunting import read_target
+from splitbrain.experiments.tools.search.orders import nearby
+from splitbrain.experiments.tools.search.orders.counterexample import document_of, save_order
+from splitbrain.experiments.tools.search.orders.run import Subject
+from splitbrain.experiments.tools.testing.hunts import Counterexamples
+from splitbrain.experiments.tools.testing.renames import new_names, with_names
+from splitbrain.experiments.tools.testing.saved import Saved, hunted_in
 
 CODE = """
 from splitbrain.nodes import MS, Failed, Service

@@ -8,10 +8,10 @@ import pytest
 from support.command import splitbrain as command
 
 import splitbrain
-from splitbrain.experiments.testing import failures
-from splitbrain.experiments.testing.fixture import _folder_name
-from splitbrain.experiments.testing.saved import Saved, carried_over
-from splitbrain.experiments.testing.settings import settings_of
+from splitbrain.experiments.tools.testing import failures
+from splitbrain.experiments.tools.testing.fixture import _folder_name
+from splitbrain.experiments.tools.testing.saved import Saved, carried_over
+from splitbrain.experiments.tools.testing.settings import settings_of
 
 DESIGN = """
 from splitbrain.nodes import Service, ServiceSettings

@@ -3,11 +3,11 @@
 import pytest
 from support.command import write
 
-from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.spec.load import read_extended
-from splitbrain.experiments.tip.cases import cases_of, plan_of
-from splitbrain.experiments.tip.sizes import sizes_of
-from splitbrain.experiments.tip.trigger import step_in, trigger_of
+from splitbrain.experiments.define.spec.load import read_extended
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.capacity.tip.cases import cases_of, plan_of
+from splitbrain.experiments.tools.capacity.tip.sizes import sizes_of
+from splitbrain.experiments.tools.capacity.tip.trigger import step_in, trigger_of
 
 FILE = """\
 name: x

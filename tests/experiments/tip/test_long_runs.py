@@ -7,10 +7,10 @@ import pytest
 from support.command import splitbrain, write
 from support.histories import made
 
-from splitbrain.experiments.tip import tipping
-from splitbrain.experiments.tip.probes import Probe
-from splitbrain.experiments.tip.recovery import WorkloadCounts, has_recovered, is_healthy, served
-from splitbrain.experiments.tip.trigger import Window
+from splitbrain.experiments.tools.capacity.tip import tipping
+from splitbrain.experiments.tools.capacity.tip.probes import Probe
+from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts, has_recovered, is_healthy, served
+from splitbrain.experiments.tools.capacity.tip.trigger import Window
 
 SHOP = """\
 name: shop

@@ -1,7 +1,7 @@
 """What a search came to, in words and as a page; made up, so that every kind of case is there."""
 
-from splitbrain.experiments.tip.outcome import CaseResult, Outcome, map_head, map_line
-from splitbrain.experiments.tip.page import tip_page
+from splitbrain.experiments.tools.capacity.tip.outcome import CaseResult, Outcome, map_head, map_line
+from splitbrain.experiments.tools.capacity.tip.page import tip_page
 
 SIZES = ("10ms", "20ms", "50ms", "100ms", "200ms")
 EVIL = "<script>alert(1)</script>"

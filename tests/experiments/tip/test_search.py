@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.tip.search import (
+from splitbrain.experiments.tools.capacity.tip.search import (
     DOUBLING,
     Search,
     between,

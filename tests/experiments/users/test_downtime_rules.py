@@ -12,13 +12,13 @@ from support.histories import made
 from support.histories.long import lengthened
 from support.histories.made import FAR, MS, NEAR, fault
 
-from splitbrain.experiments import expect
-from splitbrain.experiments.metrics import columns, measure
-from splitbrain.experiments.metrics.downtime import table_of
-from splitbrain.experiments.overview.users import users_of
-from splitbrain.experiments.recording import Unsent
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store.timeline import FULL
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metrics import columns, measure
+from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.recording import Unsent
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.overview.users import users_of
+from splitbrain.experiments.results.store.timeline import FULL
 
 END_MS = 20_000
 CLOSED = frozenset(["register"])

@@ -5,10 +5,10 @@ import pytest
 from support.stores.made_up_users import compared
 
 from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.users.requests import Group, Requests
-from splitbrain.experiments.users.table import Table
-from splitbrain.experiments.users.windows import FaultSpan
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.measure.users.windows import FaultSpan
 
 MS = 1_000_000
 DUE_MS = np.arange(0, 12_000, 20)

@@ -3,8 +3,8 @@
 import pytest
 from support.command import splitbrain
 
-from splitbrain.experiments.store import runs
-from splitbrain.experiments.store.users import load_table
+from splitbrain.experiments.results.store import runs
+from splitbrain.experiments.results.store.users import load_table
 
 CODE = """
 from splitbrain.actors.settings import DurationNs

@@ -6,9 +6,9 @@ from support.histories import made
 from support.histories.long import lengthened
 from support.histories.made import MS
 
-from splitbrain.experiments.harms.user_names import users_text
-from splitbrain.experiments.metrics.downtime import table_of
-from splitbrain.experiments.store.timeline import UserGroup
+from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.results.harms.user_names import users_text
+from splitbrain.experiments.results.store.timeline import UserGroup
 
 TIMES_MS = range(0, 20_000, 50)
 

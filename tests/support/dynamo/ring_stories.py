@@ -13,7 +13,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.checkers.internal.commands import undone_commands
+from splitbrain.experiments.measure.checkers.internal.commands import undone_commands
 
 ENDS = ("writes-kept", "writes-visible", "deletes-final", "no-false-siblings", "replicas-agree")
 

@@ -14,9 +14,9 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.protocols.dynamo.ring_commands import names_of
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.checkers.internal.commands import commands
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.workloads.siblings import Siblings
+from splitbrain.experiments.measure.checkers.internal.commands import commands
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 
 GAPS_MS = (1, 5, 50, 150, 400, 1000, 3000, 11000)
 OUTAGES_MS = (5, 300, 2000, 11000, 14000)

@@ -24,11 +24,11 @@ from splitbrain.chaos.faults.pause import Pause
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.internal.membership import membership
-from splitbrain.experiments.checkers.internal.replicas import replicas_agree
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.workloads.siblings import Siblings
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.internal.membership import membership
+from splitbrain.experiments.measure.checkers.internal.replicas import replicas_agree
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 
 STORM_NS = 8 * SECOND
 CALM_NS = 14 * SECOND

@@ -2,7 +2,7 @@
 
 from unittest.mock import patch
 
-from splitbrain.cluster.live.hosts import host_loop
+from splitbrain.cluster.ray_fabric.hosts import host_loop
 
 
 def begin_here(loop, origin_ns):

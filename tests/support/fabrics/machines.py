@@ -18,7 +18,7 @@ REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")
 STORE = "/home/runs"
 RAY = """python -c '
 from ray.scripts.scripts import main
-from splitbrain.cluster.live.startup.cluster_start import more_time, without_api_server
+from splitbrain.cluster.ray_fabric.startup.cluster_start import more_time, without_api_server
 with more_time(), without_api_server():
     main()'"""
 """The command `ray`, with more than its 30 s to start on a busy machine, and without its requests to the internet."""
@@ -110,7 +110,9 @@ class Machines:
         self.join(*joined)
         for host in self.hosts[1:] if has_other_version else ():
             for module in ("hosts/host", "tasks"):
-                host.path(f"{CHECKOUT}/cluster/live/{module}.py").write_text("raise ImportError('another version')")
+                host.path(f"{CHECKOUT}/cluster/ray_fabric/{module}.py").write_text(
+                    "raise ImportError('another version')"
+                )
 
     def join(self, *numbers: int) -> None:
         """Add the machines with these indexes to the cluster. Each has as many cores."""

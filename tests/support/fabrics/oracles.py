@@ -7,7 +7,7 @@ from typing import Any
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.measure.recording import Recording
 
 
 def terms_with_two_leaders(recording: Recording) -> dict[int, set[NodeId]]:

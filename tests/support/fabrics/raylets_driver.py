@@ -24,10 +24,10 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.engine.flight import flights_of, merged
 from splitbrain.cluster.fabric import ActorSpec, FabricError, Progress, Setup
 from splitbrain.cluster.journal import HostClock, NodeStarted, NodeStopped
-from splitbrain.cluster.live.fabric import run
-from splitbrain.cluster.live.startup.cluster_start import NO_TPU, more_time, private_start
+from splitbrain.cluster.ray_fabric.fabric import run
+from splitbrain.cluster.ray_fabric.startup.cluster_start import NO_TPU, more_time, private_start
 from splitbrain.cluster.sim.flight_replay import FlightLoop
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.measure.workloads.append import Append
 
 LEAST_S, MOST_S = 9, 90  # that a run takes
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")

@@ -20,8 +20,8 @@ from splitbrain.cluster.sim.digest import NoDigest
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording import Recording, record
-from splitbrain.experiments.workloads.append import Append
+from splitbrain.experiments.measure.recording import Recording, record
+from splitbrain.experiments.measure.workloads.append import Append
 
 REGION = "us-east-1"
 

@@ -8,8 +8,8 @@ from splitbrain.actors.programs.client_events import ProcessBound
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording import Observed, Recording
-from splitbrain.experiments.recording.recording import FinalRecord
+from splitbrain.experiments.measure.recording import Observed, Recording
+from splitbrain.experiments.measure.recording.recording import FinalRecord
 
 SERVERS, FINAL_MS = 3, 1_000
 

@@ -10,9 +10,9 @@ import msgspec
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.store import tables
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.results.store import tables
 
 
 @contextmanager

@@ -8,8 +8,8 @@ from splitbrain.actors.errors import ERRORS
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.metrics import measure
-from splitbrain.experiments.recording import FaultRecord, Recording, Unsent
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.measure.recording import FaultRecord, Recording, Unsent
 
 MS = 1_000_000
 NEAR, FAR = "us-east-1", "eu-west-1"

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from support.histories.small import operation
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 History = list[Operation]
 OUTCOMES = ("ok",) * 8 + ("fail", "info")

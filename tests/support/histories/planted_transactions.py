@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from support.histories.transactions import Step, Txn, history_of
 
-from splitbrain.experiments.checkers.transactions.levels import certain
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.transactions.levels import certain
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 LISTS, REGISTERS, PREDICATES = MODELS = ("list-append", "rw-register", "predicate")
 KEYS = "bcdefg"

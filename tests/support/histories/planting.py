@@ -10,11 +10,11 @@ from unittest import mock
 from support.histories.small import operation
 
 from splitbrain.actors.history import Operation, Outcome
-from splitbrain.experiments.checkers import CHECKERS, anomalies, foreign
-from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.formats import read_history
-from splitbrain.experiments.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.measure.checkers import CHECKERS, anomalies, foreign
+from splitbrain.experiments.measure.checkers.columns import columns_of
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.formats import read_history
+from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
 
 NEW = 1_000
 """No correct history has a process or a value of this number or more."""

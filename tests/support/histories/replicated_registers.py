@@ -11,7 +11,7 @@ from typing import Any
 from support.histories.small import operation
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
+from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED
 
 STEP_NS = 10
 REGISTERS = ("read", "read", "read", "write", "write", "cas")

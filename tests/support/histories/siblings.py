@@ -13,7 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from splitbrain.actors.history import Operation, Retried
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.recording import Observed
 
 MS = 1_000_000
 REPLICAS = range(3)

@@ -3,8 +3,8 @@
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.state.ring import partition_of
-from splitbrain.experiments.harms.states import states_of
-from splitbrain.experiments.store.recorded import recording_of
+from splitbrain.experiments.results.harms.states import states_of
+from splitbrain.experiments.results.store.recorded import recording_of
 
 UNANSWERED = """
     SELECT coalesce(error, ''), count(*) FROM requests

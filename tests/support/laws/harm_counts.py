@@ -6,7 +6,7 @@ from math import inf
 
 from support.laws.harm_files import NEW_PHASE_S
 
-from splitbrain.experiments.store.harms import DELIVERY
+from splitbrain.experiments.results.store.harms import DELIVERY
 
 SLOTS = ("failed", "refused", "stale")
 WORDS = {"failed": r"\bfail(s|ed)?\b", "refused": r"\brefused\b", "stale": r"\bstale\b"}

@@ -6,7 +6,7 @@ from functools import cache, partial
 import yaml
 from support.command import ROOT
 
-from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.run.trial import plan_of
 
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")

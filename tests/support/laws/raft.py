@@ -16,8 +16,8 @@ from support.laws.settings import as_file, draw_settings, time_text
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.problem import InvalidFile
 
 # Even draws would seldom combine the settings that most users have.
 ETCD = {"forward": True, "parallel_write": True, "check_quorum": "shortest"}

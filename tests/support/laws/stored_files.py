@@ -8,12 +8,12 @@ from support.laws.harm_files import NEW_PHASE_S
 from support.laws.history_sql import History
 
 import splitbrain
-from splitbrain.experiments.harms.runs import against_calm
-from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.plan.scenarios import scenario_of
-from splitbrain.experiments.store import runs
-from splitbrain.experiments.survival.builder import survival_of
-from splitbrain.experiments.survival.harm_table import harm_table
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.store import runs
+from splitbrain.experiments.results.survival.builder import survival_of
+from splitbrain.experiments.results.survival.harm_table import harm_table
 
 
 class Ran(NamedTuple):

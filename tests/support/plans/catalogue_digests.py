@@ -5,8 +5,8 @@ from pathlib import Path
 
 from support.plans.random_plans import digest_of
 
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 
 
 def main(paths: list[str]) -> None:

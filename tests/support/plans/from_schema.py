@@ -6,8 +6,8 @@ from typing import Any, NamedTuple
 
 from hypothesis import strategies as st
 
-from splitbrain.experiments.spec.document import scalar
-from splitbrain.experiments.spec.schema import json_schema
+from splitbrain.experiments.define.spec.document import scalar
+from splitbrain.experiments.define.spec.schema import json_schema
 
 SCHEMA = json_schema()
 MAX_NESTED = 3  # steps inside steps

@@ -29,14 +29,14 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.cluster.models.latency import load_profile, profile_names
-from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.define.spec import mixes
+from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.load import spec_of
+from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.spec import mixes
-from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.spec.setting_text import duration_text
 
 Document = dict[str, Any]
 

@@ -15,7 +15,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.cluster.failures import NodeFailed
 from splitbrain.cluster.models.latency import load_profile
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, Step, WorkloadPlan
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, Step, WorkloadPlan
 from splitbrain.experiments.run.runner import run_plan
 
 PROFILES = ("aws-2025", "gcp-2020", "azure-2026", "textbook", "lan", "loopback")

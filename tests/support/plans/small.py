@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 
 SMALL = """\
 name: small

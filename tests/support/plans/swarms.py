@@ -1,7 +1,7 @@
 """The swarms of hunts that come along, each made when a test first asks for it: that takes seconds."""
 
-from splitbrain.experiments.hunt.swarm import Swarm, swarm_of
-from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.search.hunt.swarm import Swarm, swarm_of
 
 HUNTED = ("hunt-raft", "hunt-dynamo")
 

@@ -19,7 +19,7 @@ from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric import Progress, Setup
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.cluster.live.fabric import run
+from splitbrain.cluster.ray_fabric.fabric import run
 
 CLIENTS = 4
 

@@ -10,11 +10,11 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.state.configuration import Configuration, overlap
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.election_safety import two_leaders
-from splitbrain.experiments.checkers.internal.raft_order import EventOrder
-from splitbrain.experiments.checkers.internal.raft_replay import entry_named
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal.election_safety import two_leaders
+from splitbrain.experiments.measure.checkers.internal.raft_order import EventOrder
+from splitbrain.experiments.measure.checkers.internal.raft_replay import entry_named
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Observed
 
 LISTED = 10  # violations of each property
 PROPERTIES = (

@@ -22,8 +22,8 @@ from splitbrain.chaos.faults.pause import Pause
 from splitbrain.chaos.faults.slow_fsync import SlowFsync
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
 
 DURATION_NS = 6 * SECOND
 NODES = (("leader",), ("random",), ("follower",), ("random minority",), ("all",))

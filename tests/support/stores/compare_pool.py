@@ -10,11 +10,11 @@ import msgspec
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.compare.comparison import CHANGES
 from splitbrain.experiments.compare.estimate import ALPHA
-from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.results.store import StoredRun, open_run
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.catalogue import CATALOG
-from splitbrain.experiments.store import StoredRun, open_run
 
 P99 = "latency_p99_ms"
 Pool = Mapping[int, StoredRun]  # by seed

@@ -5,10 +5,10 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
-from splitbrain.experiments.store import Expected, Origin, StoredRun, Summary
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store import Expected, Origin, StoredRun, Summary
 
 PLAN = Plan(
     experiment="made-up",

@@ -3,7 +3,7 @@
 import json
 from pathlib import Path
 
-from splitbrain.experiments.store.checksums import CHECKSUMS
+from splitbrain.experiments.results.store.checksums import CHECKSUMS
 
 
 def flip(path: Path, bit: int) -> None:

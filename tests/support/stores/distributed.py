@@ -21,8 +21,8 @@ from splitbrain.actors.workload import Retry
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.models.link_rule import LinkRule
-from splitbrain.experiments.checkers.final_state.transfers import transfers_kept, transfers_whole
-from splitbrain.experiments.workloads.transfers import Transfers
+from splitbrain.experiments.measure.checkers.final_state.transfers import transfers_kept, transfers_whole
+from splitbrain.experiments.measure.workloads.transfers import Transfers
 
 PLACES = ("east", "west", "north")
 PATIENCE: dict[str, Any] = {"timeout_ns": 100 * MS, "retry_pause_ns": 20 * MS}

@@ -3,10 +3,10 @@
 import pytest
 
 from splitbrain.cluster.fabric import unwatched
-from splitbrain.experiments.exporters.about import about
-from splitbrain.experiments.exporters.openmetrics import SECOND, Series
+from splitbrain.experiments.results.meters.about import about
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.watched_director import WatchedDirector
+from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series
 
 
 def live_series(run, folder):

@@ -3,11 +3,11 @@
 from itertools import count, product
 from types import SimpleNamespace
 
-from splitbrain.experiments.harms.result import whole, without_faults
-from splitbrain.experiments.harms.rows import FaultScenario, table_by_failure
-from splitbrain.experiments.store import Summary
-from splitbrain.experiments.store.harms import Harm, Impact, Outage
-from splitbrain.experiments.store.timeline import UserGroup
+from splitbrain.experiments.results.harms.result import whole, without_faults
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store.harms import Harm, Impact, Outage
+from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.results.survival.rows import FaultScenario, table_by_failure
 
 REGIONS = ("ap-southeast-1", "eu-west-1", "us-east-1")
 EVERYONE = tuple(UserGroup(region, "register", function) for region, function in product(REGIONS, ("read", "write")))

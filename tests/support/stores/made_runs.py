@@ -10,12 +10,12 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Event
 from splitbrain.cluster.journal import Entry, FaultHealed, FaultInjected, MessageSent, NodeStarted
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import models_of, topology_of
-from splitbrain.experiments.recording import Recording, record
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import models_of, topology_of
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Recording, record
+from splitbrain.experiments.results.store import StoredRun, Summary, create, open_run, tables
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.store import StoredRun, Summary, create, open_run, tables
 
 SECOND = 1_000_000_000
 EXPERIMENT = {

@@ -5,9 +5,9 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
-from splitbrain.experiments.store import Origin, Summary
-from splitbrain.experiments.store.index import LOCK, PLAN, SUMMARY
+from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.results.store import Origin, Summary
+from splitbrain.experiments.results.store.index import LOCK, PLAN, SUMMARY
 
 PLAIN = Plan(
     experiment="made-up",

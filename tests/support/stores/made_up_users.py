@@ -12,10 +12,10 @@ import numpy as np
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Runs, builder
-from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.users.requests import Group, Requests
-from splitbrain.experiments.users.table import Table
-from splitbrain.experiments.users.windows import FaultSpan
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.measure.users.windows import FaultSpan
 
 S = 10**9
 

@@ -12,9 +12,9 @@ from support.plans.small import plans_of
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.loop import SimLoop
-from splitbrain.experiments.metrics import measure_with_reasons
-from splitbrain.experiments.plan.actors import with_plan
-from splitbrain.experiments.recording.recorder import record
+from splitbrain.experiments.define.plan.actors import with_plan
+from splitbrain.experiments.measure.metrics import measure_with_reasons
+from splitbrain.experiments.measure.recording.recorder import record
 from splitbrain.experiments.run.runner import controller_of, setup_of
 
 MS = 1_000_000

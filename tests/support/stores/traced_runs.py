@@ -6,8 +6,8 @@ from tempfile import TemporaryDirectory
 from typing import Any, TypeAlias
 
 import splitbrain as door
-from splitbrain.experiments.exporters.spans import Traced, TraceItem, trace_items
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.views.exporters.spans import Traced, TraceItem, trace_items
 
 FAULTS = (
     {"at": "500ms", "crash": {"nodes": "leader"}, "for": "700ms"},

@@ -23,8 +23,8 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.models.link_rule import LinkRule
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.workloads.transactions import ListAppend
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.workloads.transactions import ListAppend
 
 
 def run_store(

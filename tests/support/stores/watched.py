@@ -9,8 +9,8 @@ import pytest
 import yaml
 from msgspec.structs import replace
 
-from splitbrain.experiments.metrics import measure_with_reasons
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.measure.metrics import measure_with_reasons
+from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 

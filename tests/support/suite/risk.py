@@ -3,6 +3,7 @@
 Paths are relative to the checkout. Patterns are relative to `tests`, and their `*` matches no slash.
 """
 
+import re
 import subprocess
 from pathlib import PurePosixPath
 
@@ -36,6 +37,8 @@ CORE = (
     "zoo/test_raft_mutants.py",
 )
 ALWAYS = (*CORE, "released/*", "laws/test_no_pass_beside_harm.py")
+LAYERS = re.compile(r"^experiments/(tools/(capacity|debug|learn|search)|define|measure|results|text|tools|views)/")
+"""The folders that `tests/experiments` leaves out of its paths."""
 ELSEWHERE = {
     "Makefile": ["installed/test_make.py"],
     "README.md": ["documents/*"],
@@ -45,30 +48,32 @@ ELSEWHERE = {
     "benchmarks": ["test_benchmarks.py"],
     "chaos/zoo": ["zoo/*"],
     "cluster/engine": ["conformance/*", "determinism/*"],
-    "cluster/live": ["conformance/*", "hosts/*"],
+    "cluster/ray_fabric": ["cluster/live/*", "conformance/*", "hosts/*"],
     "cluster/processes": ["cluster/stepper/*", "programs/*", "servers/*"],
     "cluster/sim": ["conformance/*", "determinism/*", "simulation/*"],
     "constraints.txt": ["installed/*"],
     "docs": ["documents/*"],
-    "experiments/advice": ["cli/test_why_advice.py"],
-    "experiments/anomalies": ["experiments/report/*"],
+    "experiments/tools/debug/advice": ["cli/test_why_advice.py"],
+    "experiments/results/anomalies": ["experiments/report/*"],
     "experiments/catalog": ["cli/test_catalogue.py", "experiments/claims/*"],
-    "experiments/checkers": ["experiments/checkers/both_sides/*"],
+    "experiments/measure/checkers": ["experiments/checkers/both_sides/*"],
     "experiments/cli": ["cli/*"],
-    "experiments/examples": ["cli/test_first_use.py", "cli/test_new_actor.py", "programs/*"],
-    "experiments/harms": ["laws/test_harm_*"],
-    "experiments/maelstrom": ["programs/test_maelstrom_*"],
-    "experiments/metrics": ["experiments/metrics/truth/*"],
-    "experiments/overview": ["cli/test_one_screen.py", "laws/test_grids_fit.py", "laws/test_screen.py"],
-    "experiments/products": ["experiments/spec/test_products.py"],
-    "experiments/report": ["laws/test_*_agree.py"],
-    "experiments/size": ["cli/test_size.py"],
-    "experiments/store": ["upgrades/*"],
-    "experiments/survival": ["experiments/spec/test_*_scenarios.py", "laws/test_scenario_table.py"],
-    "experiments/tip": ["cli/test_tip.py"],
-    "experiments/ui": ["ui/*"],
-    "experiments/users": ["laws/test_table_laws.py", "laws/test_timeout_laws.py"],
-    "experiments/workloads": ["controls/*"],
+    "experiments/define/examples": ["cli/test_first_use.py", "cli/test_new_actor.py", "programs/*"],
+    "experiments/results/harms": ["laws/test_harm_*"],
+    "experiments/tools/maelstrom": ["programs/test_maelstrom_*"],
+    "experiments/measure/metrics": ["experiments/metrics/truth/*"],
+    "experiments/results/overview": ["cli/test_one_screen.py", "laws/test_grids_fit.py", "laws/test_screen.py"],
+    "experiments/define/products": ["experiments/spec/test_products.py"],
+    "experiments/views/report": ["laws/test_*_agree.py"],
+    "experiments/tools/capacity/size": ["cli/test_size.py"],
+    "experiments/results/store": ["upgrades/*"],
+    "experiments/results/survival": ["experiments/spec/test_*_scenarios.py", "laws/test_scenario_table.py"],
+    "experiments/tools/capacity/tip": ["cli/test_tip.py"],
+    "experiments/tools/ui": ["ui/*"],
+    "experiments/measure/users": ["laws/test_table_laws.py", "laws/test_timeout_laws.py"],
+    "experiments/measure/workloads": ["controls/*"],
+    "experiments/results/meters": ["experiments/exporters/*"],
+    "experiments/views/terminal": ["cli/*"],
     "pytest_splitbrain.py": ["experiments/testing/*"],
     "setup.cfg": ["installed/*"],
     "setup.py": ["installed/*"],
@@ -99,7 +104,7 @@ def changed_files(root, base):
 def patterns_for(root, changed_file):
     """A changed test file itself; for any other file, the nearest folder that mirrors it and its rows of ELSEWHERE."""
     path = PurePosixPath(changed_file)
-    mirrored = PurePosixPath(changed_file.removeprefix("tests/"))
+    mirrored = PurePosixPath(LAYERS.sub("experiments/", changed_file).removeprefix("tests/"))
     if path != mirrored and path.match("test_*.py"):
         return [str(mirrored)]
     mirrors = [f"{folder}/*" for folder in mirrored.parents[:-1] if any((root / "tests" / folder).glob("test_*.py"))]

@@ -15,8 +15,8 @@ from splitbrain.actors.services.distributed.saga import Saga
 from splitbrain.actors.services.distributed.two_phase_commit import TwoPhaseCommit
 from splitbrain.actors.services.rows import RowsService
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.metrics import METRICS, Sample
-from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.measure.metrics import METRICS, Sample
+from splitbrain.experiments.measure.recording import of_kinds
 
 BOTH = pytest.mark.parametrize("coordinator", [TwoPhaseCommit, Saga], ids=lambda kind: kind.__name__)
 

@@ -9,7 +9,7 @@ from splitbrain.actors.services.hot_keys.likes import CURES, Likes, LikesSetting
 from splitbrain.actors.services.hot_keys.shard import Shard
 from splitbrain.actors.services.overload.service import ProtectedSettings
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.workloads.calls import Calls
+from splitbrain.experiments.measure.workloads.calls import Calls
 
 LOAD = Calls(clients=100, rate=500, keys=3, mix={"like": 0.6, "read": 0.4}, timeout_ns=SECOND)
 

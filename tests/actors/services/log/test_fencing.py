@@ -14,9 +14,9 @@ from splitbrain.actors.services.log.leaders import KeeperSettings
 from splitbrain.actors.services.log.producer import Producer
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.keeper import AbortLiftsFence
-from splitbrain.experiments.checkers.messages.log import MESSAGES
-from splitbrain.experiments.recording.services import by_service
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.checkers.messages.log import MESSAGES
+from splitbrain.experiments.measure.recording.services import by_service
+from splitbrain.experiments.measure.workloads.register import Register
 
 
 class Steps(ServiceSettings, frozen=True):

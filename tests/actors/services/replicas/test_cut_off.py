@@ -16,10 +16,10 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.workload import Phase
 from splitbrain.cluster.models.link_rule import LinkRule
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.recording.leadership import beliefs
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.recording.leadership import beliefs
+from splitbrain.experiments.measure.workloads.register import Register
 
 MONITOR, SESSION_MS = 3, 300
 

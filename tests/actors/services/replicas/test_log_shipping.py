@@ -13,8 +13,8 @@ from splitbrain.actors.services.replicas.log_shipping import LogShipping, LogShi
 from splitbrain.actors.services.replicas.monitor import Monitor
 from splitbrain.actors.services.replicas.write_ahead_log import Entry, WriteAheadLog
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.workloads.register import Register
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.workloads.register import Register
 
 terms = some.lists(some.integers(1, 4), max_size=8).map(sorted)
 

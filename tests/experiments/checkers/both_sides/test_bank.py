@@ -7,7 +7,7 @@ import pytest
 from support.histories.invariant_stores import TOTAL, bank_history
 from support.histories.planted_anomalies import edited, followed
 
-from splitbrain.experiments.checkers.history.bank import BANK, bank
+from splitbrain.experiments.measure.checkers.history.bank import BANK, bank
 
 SEEDS = range(20)
 PLANTERS: list[tuple[str, Callable[[dict[str, Any]], dict[str, Any]]]] = [

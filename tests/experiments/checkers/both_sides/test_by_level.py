@@ -4,9 +4,9 @@ import pytest
 from support.histories.planted_transactions import MODELS, PREDICATES, correct, planters, with_anomaly
 from support.histories.transactions import history_of
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.transactions.by_level import NAMED
-from splitbrain.experiments.checkers.transactions.levels import certain, level_named
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.transactions.by_level import NAMED
+from splitbrain.experiments.measure.checkers.transactions.levels import certain, level_named
 
 
 @pytest.mark.parametrize("model", MODELS)

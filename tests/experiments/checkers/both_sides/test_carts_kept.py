@@ -4,7 +4,7 @@ import pytest
 from support.histories import objects
 from support.histories.planting import NEW, Do, kinds_named, planted, read
 
-from splitbrain.experiments.checkers.final_state.carts import carts_kept
+from splitbrain.experiments.measure.checkers.final_state.carts import carts_kept
 
 ADD, REMOVE = Do(0, "add", "k0", NEW), Do(0, "remove", "k0", NEW, True)
 

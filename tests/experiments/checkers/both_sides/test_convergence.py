@@ -4,7 +4,7 @@ import pytest
 from support.histories import objects
 from support.histories.planting import NEW, Do, kinds_named, planted, read, write
 
-from splitbrain.experiments.checkers.history.convergence import convergence
+from splitbrain.experiments.measure.checkers.history.convergence import convergence
 
 
 def test_a_correct_history_is_valid() -> None:

@@ -10,11 +10,11 @@ from support.histories import objects
 from support.histories.planting import Do, judged, kinds_named, planted, read
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.final_state.counts_kept import counts_kept
-from splitbrain.experiments.checkers.history.final_counter import pn_counter
-from splitbrain.experiments.checkers.linearizable.models import BadOperation
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.final_state.counts_kept import counts_kept
+from splitbrain.experiments.measure.checkers.history.final_counter import pn_counter
+from splitbrain.experiments.measure.checkers.linearizable.models import BadOperation
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 MUCH = 10_000  # more than all amounts of a correct history together
 KINDS = {"counter": "out-of-bounds", "g-counter": "wrong-sum", "pn-counter": "wrong-sum", "counts-kept": "wrong-sum"}
@@ -86,7 +86,7 @@ def test_a_final_read_is_valid_iff_some_choice_of_the_unanswered_adds_gives_it(s
 
 
 def test_with_too_many_possible_sums_the_verdict_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("splitbrain.experiments.checkers.history.final_counter.MOST_SUMS", 100)
+    monkeypatch.setattr("splitbrain.experiments.measure.checkers.history.final_counter.MOST_SUMS", 100)
     history = planted([], [*(add("", 10**12 + 2**power, "info") for power in range(10)), read(1, "k0", 5)])
     assert "possible sums" in pn_counter(history, final=[10]).reason
 

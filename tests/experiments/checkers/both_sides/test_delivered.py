@@ -7,7 +7,7 @@ import pytest
 from support.histories.deliveries import messages_history, values_with
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
-from splitbrain.experiments.checkers.final_state.delivered import DELIVERED, delivered
+from splitbrain.experiments.measure.checkers.final_state.delivered import DELIVERED, delivered
 
 
 def with_effects(history: History, *effects: Any) -> History:

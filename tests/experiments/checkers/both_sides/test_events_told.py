@@ -7,7 +7,7 @@ import pytest
 from support.histories.deliveries import orders_history, values_with
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
-from splitbrain.experiments.checkers.final_state.order_events import EVENTS_TOLD, events_told
+from splitbrain.experiments.measure.checkers.final_state.order_events import EVENTS_TOLD, events_told
 
 ORDERS, EVENTS = 0, 1  # the parts of a read's result
 

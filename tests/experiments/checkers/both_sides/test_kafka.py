@@ -9,7 +9,7 @@ from support.histories.kafka_logs import FUNCTIONS, LAST_READER, RARE, correct_h
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
 from splitbrain.actors.request_formats import Policy
-from splitbrain.experiments.checkers.messages.kafka import KAFKA, kafka
+from splitbrain.experiments.measure.checkers.messages.kafka import KAFKA, kafka
 
 FAR = 10_000  # an offset after all others
 POLL = (("poll",),)

@@ -7,7 +7,7 @@ import pytest
 from support.histories.event_stores import ledger_history
 from support.histories.planted_anomalies import History, Planter, assert_found, followed
 
-from splitbrain.experiments.checkers.history.ledger import LEDGER, ledger
+from splitbrain.experiments.measure.checkers.history.ledger import LEDGER, ledger
 
 LATE_NS = 10**6  # by the store's clock
 

@@ -10,8 +10,8 @@ from support.histories.register_anomalies import A, B, C, of_lists, of_registers
 from support.histories.replicated_registers import LISTS, REGISTERS, lagging
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED, MODELS
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED, MODELS
 
 STARTS: dict[str, tuple[Any, Any]] = {
     "register": (7, 7),

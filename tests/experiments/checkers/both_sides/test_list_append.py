@@ -3,7 +3,7 @@
 import pytest
 from support.histories.planted_transactions import LISTS, Planter, assert_never_accused, assert_never_passed, planters
 
-from splitbrain.experiments.checkers.transactions.list_append import LIST_APPEND, list_append
+from splitbrain.experiments.measure.checkers.transactions.list_append import LIST_APPEND, list_append
 
 long = pytest.mark.long
 

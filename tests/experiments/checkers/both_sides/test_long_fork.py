@@ -6,7 +6,7 @@ import pytest
 from support.histories.invariant_stores import once_written_history
 from support.histories.planted_anomalies import History, followed
 
-from splitbrain.experiments.checkers.history.long_fork import LONG_FORK, long_fork
+from splitbrain.experiments.measure.checkers.history.long_fork import LONG_FORK, long_fork
 
 SEEDS = range(30)
 PLANTERS = [("long-fork", ""), ("long-fork", "z")]  # and what only one of the two readers reads as well

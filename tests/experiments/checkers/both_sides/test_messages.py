@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from support.histories.broker_logs import NUMBERLESS, POLICIES, correct_history
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
-from splitbrain.experiments.checkers.messages.log import MESSAGES, messages
+from splitbrain.experiments.measure.checkers.messages.log import MESSAGES, messages
 
 FAR = 10_000  # an offset after all others, and a new producer
 

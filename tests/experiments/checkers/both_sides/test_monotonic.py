@@ -7,7 +7,7 @@ import pytest
 from support.histories.invariant_stores import growing_history
 from support.histories.planted_anomalies import History, Planter, edited, followed, made
 
-from splitbrain.experiments.checkers.history.monotonic import MONOTONIC, monotonic
+from splitbrain.experiments.measure.checkers.history.monotonic import MONOTONIC, monotonic
 
 SEEDS = range(20)
 

@@ -9,7 +9,7 @@ from support.histories.planted_transactions import (
     planters,
 )
 
-from splitbrain.experiments.checkers.transactions.predicate import PREDICATE, predicate
+from splitbrain.experiments.measure.checkers.transactions.predicate import PREDICATE, predicate
 
 long = pytest.mark.long
 

@@ -8,7 +8,7 @@ import pytest
 from support.histories.fifo_queues import INITIAL, certain_history, correct_history
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
 
-from splitbrain.experiments.checkers.history.queues import QUEUE, queue
+from splitbrain.experiments.measure.checkers.history.queues import QUEUE, queue
 
 judge = partial(queue, initial=INITIAL)
 PUT_X, PUT_Y, EMPTY = ("enqueue", "x", None), ("enqueue", "y", None), ("dequeue", None, None)

@@ -9,7 +9,7 @@ from support.histories.planted_transactions import (
     planters,
 )
 
-from splitbrain.experiments.checkers.transactions.rw_register import RW_REGISTER, rw_register
+from splitbrain.experiments.measure.checkers.transactions.rw_register import RW_REGISTER, rw_register
 
 long = pytest.mark.long
 

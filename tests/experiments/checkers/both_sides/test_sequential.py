@@ -10,7 +10,7 @@ from support.histories.register_anomalies import A, B, of_registers
 from support.histories.replicated_registers import REGISTERS, lagging
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
+from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED
 
 PLANTERS = {
     "never-written": ("foreign-value",),

@@ -14,7 +14,7 @@ from support.histories.siblings import Made, Write, correct_history
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers import CHECKERS
 
 OF_LAST_READS = ("writes-kept", "deletes-final", "no-false-siblings")
 ALL = (*OF_LAST_READS, "writes-visible", "deletes-visible", "context-sessions")

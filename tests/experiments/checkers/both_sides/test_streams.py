@@ -7,7 +7,7 @@ import pytest
 from support.histories.event_stores import Row, page, streams_history
 from support.histories.planted_anomalies import History, Planter, assert_found, followed
 
-from splitbrain.experiments.checkers.history.streams import STREAMS, streams
+from splitbrain.experiments.measure.checkers.history.streams import STREAMS, streams
 
 LATE_NS = 10**6  # by the store's clock
 FAR = 10_000  # a position after all others

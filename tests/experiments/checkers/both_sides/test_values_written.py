@@ -5,7 +5,7 @@ import random
 from support.histories import objects
 from support.histories.planting import NEW, Do, planted
 
-from splitbrain.experiments.checkers.final_state.written import VALUES_WRITTEN, values_written
+from splitbrain.experiments.measure.checkers.final_state.written import VALUES_WRITTEN, values_written
 
 PUT, GET = Do(0, "put", "k0", (NEW,)), Do(1, "get", "k0", None, (NEW,))
 PLANTERS = {

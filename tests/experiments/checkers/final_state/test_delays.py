@@ -9,9 +9,9 @@ import yaml
 import splitbrain
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.checkers.final_state.counts_kept import counts_kept
-from splitbrain.experiments.checkers.final_state.delays import held_up_in
-from splitbrain.experiments.store import load_recording
+from splitbrain.experiments.measure.checkers.final_state.counts_kept import counts_kept
+from splitbrain.experiments.measure.checkers.final_state.delays import held_up_in
+from splitbrain.experiments.results.store import load_recording
 
 REGIONS = "regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}"
 SAGA = """

@@ -9,8 +9,8 @@ from support.histories.made import operation
 from splitbrain.actors.events.distributed import EventTaken
 from splitbrain.actors.service import Service
 from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
-from splitbrain.experiments.checkers.final_state.delivered import delivered
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.final_state.delivered import delivered
+from splitbrain.experiments.measure.recording import Observed
 
 
 def summary_of(tmp_path, *, settle_s, chaos=(), check="delivered", record="events", **worker):

@@ -6,8 +6,8 @@ import pytest
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.checkers.final_state.order_events import events_told
-from splitbrain.experiments.checkers.final_state.transfers import transfers_kept, transfers_whole
+from splitbrain.experiments.measure.checkers.final_state.order_events import events_told
+from splitbrain.experiments.measure.checkers.final_state.transfers import transfers_kept, transfers_whole
 
 ACCOUNTS = ("east/k", "west/k")
 

@@ -8,10 +8,10 @@ from splitbrain.actors.events.regions import CaughtUp, ChangeHeld
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.final_state.carts import carts_kept, missing_in
-from splitbrain.experiments.checkers.final_state.counts_kept import counts_kept
-from splitbrain.experiments.checkers.internal.caught_up import caught_up
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.final_state.carts import carts_kept, missing_in
+from splitbrain.experiments.measure.checkers.final_state.counts_kept import counts_kept
+from splitbrain.experiments.measure.checkers.internal.caught_up import caught_up
+from splitbrain.experiments.measure.recording import Observed
 
 
 def operation(begin: int, function: str, value: Any = None, result: Any = None, outcome: Any = "ok") -> Operation:

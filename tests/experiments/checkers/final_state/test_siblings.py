@@ -10,7 +10,7 @@ from splitbrain.actors.events.replicas import Configured, Held, Owned
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.final_state.siblings import (
+from splitbrain.experiments.measure.checkers.final_state.siblings import (
     acknowledged_kept,
     acknowledged_visible,
     context_sessions,
@@ -18,9 +18,9 @@ from splitbrain.experiments.checkers.final_state.siblings import (
     no_false_siblings,
     no_resurrection,
 )
-from splitbrain.experiments.checkers.internal.membership import membership
-from splitbrain.experiments.checkers.internal.replicas import replicas_agree
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal.membership import membership
+from splitbrain.experiments.measure.checkers.internal.replicas import replicas_agree
+from splitbrain.experiments.measure.recording import Observed
 
 TOPOLOGY = Topology(("lan",) * 4, 3)
 S = 1_000_000_000

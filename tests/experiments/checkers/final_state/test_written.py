@@ -5,7 +5,7 @@ import pytest
 
 from splitbrain.actors.history import Operation, Outcome
 from splitbrain.actors.message import Value
-from splitbrain.experiments.checkers.final_state.written import values_written
+from splitbrain.experiments.measure.checkers.final_state.written import values_written
 
 S = 1_000_000_000
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from support.controls import as_class
 from support.histories.final_reads import of_queue, operation
 
-from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.run.trial import try_document
 
 DRAINED, STUCK = ("ok", "ok", "ok"), ("ok", "ok", "info")

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.history.ledger import ledger
-from splitbrain.experiments.checkers.history.streams import streams
+from splitbrain.experiments.measure.checkers.history.ledger import ledger
+from splitbrain.experiments.measure.checkers.history.streams import streams
 
 
 def operation(begin: int, function: str, value: Any, result: Any = None, outcome: Any = "ok") -> Operation:

@@ -14,11 +14,11 @@ from support.histories.atomic_registers import register_history
 from support.histories.small import operation
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.history.all_sessions import ALL, all_sessions
-from splitbrain.experiments.checkers.history.causal import causal
-from splitbrain.experiments.checkers.history.causal_order import Order
-from splitbrain.experiments.checkers.history.pram import pram
-from splitbrain.experiments.checkers.history.sessions import (
+from splitbrain.experiments.measure.checkers.history.all_sessions import ALL, all_sessions
+from splitbrain.experiments.measure.checkers.history.causal import causal
+from splitbrain.experiments.measure.checkers.history.causal_order import Order
+from splitbrain.experiments.measure.checkers.history.pram import pram
+from splitbrain.experiments.measure.checkers.history.sessions import (
     Edge,
     Edges,
     monotonic_reads,
@@ -30,8 +30,8 @@ from splitbrain.experiments.checkers.history.sessions import (
     successive_writes,
     writes_follow_reads,
 )
-from splitbrain.experiments.checkers.history.versions import accesses, by_session
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.history.versions import accesses, by_session
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 SEEDS = st.integers(0, (1 << 48) - 1)
 EXAMPLES = 600

@@ -12,8 +12,8 @@ from splitbrain.actors.operator import TEMPORARY_SUFFIX, CommandDone, CommandRef
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.commands import commands
-from splitbrain.experiments.recording import FaultRecord, Observed, Recording
+from splitbrain.experiments.measure.checkers.internal.commands import commands
+from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording
 from splitbrain.experiments.run.trial import try_document
 
 MS = 1_000_000

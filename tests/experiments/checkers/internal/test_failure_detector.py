@@ -7,8 +7,8 @@ from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.failure_detector import failure_detector
-from splitbrain.experiments.recording import FaultRecord, Observed, Recording
+from splitbrain.experiments.measure.checkers.internal.failure_detector import failure_detector
+from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording
 
 THREE = Topology(("lan",) * 3, 3)
 

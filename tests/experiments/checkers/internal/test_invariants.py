@@ -12,18 +12,18 @@ from support.histories.small import intervals, operation
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.checkers.history.bank import bank
-from splitbrain.experiments.checkers.history.convergence import convergence
-from splitbrain.experiments.checkers.history.counter import counter
-from splitbrain.experiments.checkers.history.long_fork import long_fork
-from splitbrain.experiments.checkers.history.monotonic import monotonic
-from splitbrain.experiments.checkers.history.queues import queue
-from splitbrain.experiments.checkers.history.sets import final_set, set_full
-from splitbrain.experiments.checkers.history.staleness import measure, staleness
-from splitbrain.experiments.checkers.history.unique_ids import unique_ids
-from splitbrain.experiments.checkers.history.versions import accesses
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.measure.checkers.history.bank import bank
+from splitbrain.experiments.measure.checkers.history.convergence import convergence
+from splitbrain.experiments.measure.checkers.history.counter import counter
+from splitbrain.experiments.measure.checkers.history.long_fork import long_fork
+from splitbrain.experiments.measure.checkers.history.monotonic import monotonic
+from splitbrain.experiments.measure.checkers.history.queues import queue
+from splitbrain.experiments.measure.checkers.history.sets import final_set, set_full
+from splitbrain.experiments.measure.checkers.history.staleness import measure, staleness
+from splitbrain.experiments.measure.checkers.history.unique_ids import unique_ids
+from splitbrain.experiments.measure.checkers.history.versions import accesses
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import FaultRecord
 
 SEEDS = st.integers(0, (1 << 48) - 1)
 EXAMPLES = 350

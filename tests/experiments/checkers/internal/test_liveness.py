@@ -13,9 +13,9 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.invariants import invariants
-from splitbrain.experiments.checkers.internal.liveness import liveness, recovery_phase_of, stable_leader
-from splitbrain.experiments.recording import FaultRecord, Observed
+from splitbrain.experiments.measure.checkers.internal.invariants import invariants
+from splitbrain.experiments.measure.checkers.internal.liveness import liveness, recovery_phase_of, stable_leader
+from splitbrain.experiments.measure.recording import FaultRecord, Observed
 
 FIVE = Topology(("r",) * 6, 5)
 END_NS = 10 * SECOND

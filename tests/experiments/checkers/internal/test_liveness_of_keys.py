@@ -10,9 +10,9 @@ from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.internal.liveness import liveness
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.internal.liveness import liveness
+from splitbrain.experiments.measure.recording import FaultRecord
 
 BOUNDS: Any = {"duration_ns": 20 * SECOND, "topology": Topology(("r",) * 4, 3), "within_ns": 4 * SECOND}
 

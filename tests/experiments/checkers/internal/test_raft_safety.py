@@ -8,9 +8,9 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, MembersChanged, QuorumForced, StateSummed
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal.election_safety import election_safety
-from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal.election_safety import election_safety
+from splitbrain.experiments.measure.checkers.internal.raft_safety import raft_safety
+from splitbrain.experiments.measure.recording import Observed
 
 THREE = Topology(("us",) * 3, 3)
 

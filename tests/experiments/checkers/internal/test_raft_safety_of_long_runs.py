@@ -13,9 +13,9 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, QuorumForced
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal import raft_logs, raft_replay, raft_safety
-from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.recording import Observed
+from splitbrain.experiments.measure.checkers.internal import raft_logs, raft_replay, raft_safety
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.recording import Observed
 
 THREE = Topology(("us",) * 3, 3)
 NODES = range(3)

@@ -6,9 +6,9 @@ from support.histories.atomic_registers import op, register_history
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.explanation import span
-from splitbrain.experiments.checkers.linearizable.recorded import linearizable_run
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.explanation import span
+from splitbrain.experiments.measure.checkers.linearizable.recorded import linearizable_run
 
 
 def read(result: Value, start: int, end: int | None, **more: int) -> Operation:

@@ -10,7 +10,7 @@ from splitbrain.actors.client import Command
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Value
 from splitbrain.actors.state.key_value import KeyValue
-from splitbrain.experiments.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
 
 VALUES = (None, 1, 2)
 LISTS = (None, (), (1,), (2,), (1, 2), (2, 1), (1, 1))

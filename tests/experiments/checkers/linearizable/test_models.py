@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from support.histories.small import MACHINES, comes_first, drawn, has_an_order, intervals, is_observed, operation
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.models import MODELS, UnusableModel, model_named
 
 SEEDS = st.integers(0, (1 << 48) - 1)
 
@@ -143,7 +143,7 @@ class Dial:
             return (state + value) % 4
         return state if result == state else REFUSED
 
-from splitbrain.experiments.checkers.linearizable.models import REFUSED
+from splitbrain.experiments.measure.checkers.linearizable.models import REFUSED
 """
 
 

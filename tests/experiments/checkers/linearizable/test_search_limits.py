@@ -7,8 +7,8 @@ import pytest
 from support.histories.small import MACHINES, drawn, has_an_order, is_observed
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable import judging, linearizable, visited
-from splitbrain.experiments.checkers.linearizable.visited import windows
+from splitbrain.experiments.measure.checkers.linearizable import judging, linearizable, visited
+from splitbrain.experiments.measure.checkers.linearizable.visited import windows
 
 
 def test_windows_are_cut_where_no_operation_is_open() -> None:

@@ -12,13 +12,13 @@ from support.histories.long import on_disk
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.linearizable import long, windows
-from splitbrain.experiments.checkers.linearizable.models import model_named
-from splitbrain.experiments.checkers.linearizable.objects import object_history
-from splitbrain.experiments.checkers.linearizable.recorded import linearizable_run
-from splitbrain.experiments.checkers.linearizable.search import Limits, search
-from splitbrain.experiments.checkers.linearizable.windows import Windows, seen_unknown
-from splitbrain.experiments.recording import long_history
+from splitbrain.experiments.measure.checkers.linearizable import long, windows
+from splitbrain.experiments.measure.checkers.linearizable.models import model_named
+from splitbrain.experiments.measure.checkers.linearizable.objects import object_history
+from splitbrain.experiments.measure.checkers.linearizable.recorded import linearizable_run
+from splitbrain.experiments.measure.checkers.linearizable.search import Limits, search
+from splitbrain.experiments.measure.checkers.linearizable.windows import Windows, seen_unknown
+from splitbrain.experiments.measure.recording import long_history
 
 SEEDS = st.integers(0, (1 << 48) - 1)
 LIMITS = Limits(float("inf"), 1_000_000)

@@ -7,10 +7,10 @@ import time
 import pytest
 from support.requirements import skip_without
 
-from splitbrain.experiments.checkers.linearizable import judging
-from splitbrain.experiments.checkers.linearizable.models.key_value import Register
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory
-from splitbrain.experiments.checkers.linearizable.workers import Workers
+from splitbrain.experiments.measure.checkers.linearizable import judging
+from splitbrain.experiments.measure.checkers.linearizable.models.key_value import Register
+from splitbrain.experiments.measure.checkers.linearizable.objects import ObjectHistory
+from splitbrain.experiments.measure.checkers.linearizable.workers import Workers
 
 PATIENCE_S = 60  # of a machine under load
 

@@ -10,12 +10,12 @@ from hypothesis import strategies as st
 from support.histories.small import MACHINES, drawn, has_an_order, intervals, is_observed, operation
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.linearizable import linearizable
-from splitbrain.experiments.checkers.linearizable.models import model_named
-from splitbrain.experiments.checkers.linearizable.objects import object_history
-from splitbrain.experiments.checkers.linearizable.search import Limits, search
-from splitbrain.experiments.checkers.linearizable.zones import zones
+from splitbrain.experiments.measure.checkers.columns import columns_of
+from splitbrain.experiments.measure.checkers.linearizable import linearizable
+from splitbrain.experiments.measure.checkers.linearizable.models import model_named
+from splitbrain.experiments.measure.checkers.linearizable.objects import object_history
+from splitbrain.experiments.measure.checkers.linearizable.search import Limits, search
+from splitbrain.experiments.measure.checkers.linearizable.zones import zones
 
 SEEDS = st.integers(0, (1 << 48) - 1)
 LIMITS = Limits(float("inf"), 1_000_000)

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.histories.small import operation
 
-from splitbrain.experiments.checkers.messages.kafka import kafka
+from splitbrain.experiments.measure.checkers.messages.kafka import kafka
 
 
 @pytest.mark.parametrize(("kept", "first", "kinds"), [("ab", 0, {"repeated"}), ("ab", 3, {"skipped"}), ("b", 0, set())])

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from support.histories.small import operation
 
 from splitbrain.actors.request_formats import Policy, size_of
-from splitbrain.experiments.checkers.messages.log import messages
+from splitbrain.experiments.measure.checkers.messages.log import messages
 
 ALL = {0: ("a", 1), 1: ("b", 2), 2: ("a", 3), 3: ("c", None)}
 """Offset -> (key, value). The last one deletes its key."""

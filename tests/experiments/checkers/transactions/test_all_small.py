@@ -7,11 +7,11 @@ from support.histories.all_small import Answers, all_small, list_answers, regist
 from support.histories.transactions import any_order, has_an_order, history_of, real_time
 
 from splitbrain.actors.history import Outcome
-from splitbrain.experiments.checkers.transactions.levels import certain
-from splitbrain.experiments.checkers.transactions.list_append import list_append
-from splitbrain.experiments.checkers.transactions.predicate import predicate
-from splitbrain.experiments.checkers.transactions.rw_register import rw_register
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.transactions.levels import certain
+from splitbrain.experiments.measure.checkers.transactions.list_append import list_append
+from splitbrain.experiments.measure.checkers.transactions.predicate import predicate
+from splitbrain.experiments.measure.checkers.transactions.rw_register import rw_register
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 LISTS = list_append, ("append", "r"), list_answers
 REGISTERS = rw_register, ("w", "r"), register_answers

@@ -3,8 +3,8 @@
 import pytest
 from support.histories.transactions import Txn, as_registers, at_once, history_of
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.transactions.by_level import NAMED
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.transactions.by_level import NAMED
 
 SKEW = at_once("x= y+1", "y= x+2")
 REGISTERS = [Txn(as_registers(one.steps)) for one in at_once("x= y:=1", "y= x:=2")]

@@ -4,10 +4,10 @@ import pytest
 from support.histories.planted_transactions import LISTS, PREDICATES, REGISTERS, Planter, correct
 from support.histories.transactions import Txn, history_of
 
-from splitbrain.experiments.checkers.transactions import ambiguous
-from splitbrain.experiments.checkers.transactions.list_append import list_append
-from splitbrain.experiments.checkers.transactions.predicate import predicate
-from splitbrain.experiments.checkers.transactions.rw_register import rw_register
+from splitbrain.experiments.measure.checkers.transactions import ambiguous
+from splitbrain.experiments.measure.checkers.transactions.list_append import list_append
+from splitbrain.experiments.measure.checkers.transactions.predicate import predicate
+from splitbrain.experiments.measure.checkers.transactions.rw_register import rw_register
 
 
 def txns(texts: str, timing: str = "at once", at: int = 0, model: str = PREDICATES) -> list[Txn]:

@@ -9,10 +9,10 @@ from click.testing import CliRunner
 from support.histories.planted_transactions import LISTS, MODELS, PREDICATES, REGISTERS, Planter
 from support.histories.transactions import history_of
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.linearizable.models import UnusableModel
-from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.check import check
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.linearizable.models import UnusableModel
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 
 def judged(model: str, texts: str, **options: Any) -> Verdict:

@@ -4,11 +4,11 @@ import pytest
 from support.histories.isolation import AXIOMS, COMMITTED, keeps, weakly_isolated
 from support.histories.transactions import Txn, as_registers, at_once, history_of, in_turn
 
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.transactions import observed, visibility
-from splitbrain.experiments.checkers.transactions.levels import LEVELS, certain
-from splitbrain.experiments.checkers.transactions.list_append import list_append
-from splitbrain.experiments.checkers.transactions.rw_register import rw_register
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.transactions import observed, visibility
+from splitbrain.experiments.measure.checkers.transactions.levels import LEVELS, certain
+from splitbrain.experiments.measure.checkers.transactions.list_append import list_append
+from splitbrain.experiments.measure.checkers.transactions.rw_register import rw_register
 
 
 @pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 1_000), marks=pytest.mark.long)])

@@ -18,9 +18,9 @@ from support.histories.transactions import (
     steps_of,
 )
 
-from splitbrain.experiments.checkers.transactions.levels import LEVELS, broken_by
-from splitbrain.experiments.checkers.transactions.list_append import list_append
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.transactions.levels import LEVELS, broken_by
+from splitbrain.experiments.measure.checkers.transactions.list_append import list_append
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 
 def judged(txns: list[Txn], level: str = "strict-serializable") -> Verdict:

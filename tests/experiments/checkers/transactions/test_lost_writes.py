@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from support.histories.final_reads import FINAL_MS, operation, recording
 
 import splitbrain
-from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.transactions.by_level import NAMED
+from splitbrain.experiments.measure.checkers import CHECKERS
+from splitbrain.experiments.measure.checkers.transactions.by_level import NAMED
 
 SILENT = "no answer"
 

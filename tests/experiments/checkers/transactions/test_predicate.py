@@ -9,8 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from support.histories.transactions import Txn, any_order, drawn, has_an_order, history_of, real_time
 
-from splitbrain.experiments.checkers.linearizable.models import BadOperation
-from splitbrain.experiments.checkers.transactions.predicate import predicate
+from splitbrain.experiments.measure.checkers.linearizable.models import BadOperation
+from splitbrain.experiments.measure.checkers.transactions.predicate import predicate
 
 ALL = ("a", "z")
 SKEW = (("x", "y", 1), ("y", "x", 2))

@@ -16,8 +16,8 @@ from support.histories.transactions import (
     steps_of,
 )
 
-from splitbrain.experiments.checkers.transactions.rw_register import rw_register
-from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.transactions.rw_register import rw_register
+from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 
 def judged(txns: list[Txn], level: str = "strict-serializable", **options: object) -> Verdict:

@@ -5,7 +5,7 @@ from runpy import run_path
 
 import pytest
 
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.measure.metrics import METRICS
 
 
 def test_each_metric_is_tested_against_the_truth(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,7 +10,7 @@ from splitbrain.actors.events.caches import Refill
 from splitbrain.actors.services import web
 from splitbrain.actors.services.cache import Cache
 from splitbrain.actors.services.database import Database
-from splitbrain.experiments.metrics import measure_with_reasons
+from splitbrain.experiments.measure.metrics import measure_with_reasons
 
 COVERS = ("queries_per_expiry", "queries_per_expiry_max", "queries_per_expiry_server_max", "stale_answers_share")
 

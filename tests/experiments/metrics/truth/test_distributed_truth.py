@@ -11,8 +11,8 @@ from splitbrain.actors.services.distributed.accounts import PROMISE, Accounts
 from splitbrain.actors.services.distributed.inbox import TAKEN, Inbox
 from splitbrain.actors.services.distributed.outbox import ORDER, Outbox
 from splitbrain.actors.workload import Call
-from splitbrain.experiments.recording import of_kinds
-from splitbrain.experiments.workloads.transfers import Transfers
+from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.measure.workloads.transfers import Transfers
 
 COVERS = (
     *("blocked_max_ms", "partial_reads", "compensations", "event_lag_p50_ms", "event_lag_max_ms"),

@@ -6,8 +6,8 @@ import pytest
 from support.histories.long import lengthened
 from support.watched_run import watched_run
 
-from splitbrain.experiments.metrics import columns, measure, recoveries
-from splitbrain.experiments.metrics.reading import is_lower_bound
+from splitbrain.experiments.measure.metrics import columns, measure, recoveries
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 
 RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
 COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "recoveries_cut_short", "faults_injected")

@@ -4,7 +4,7 @@ import pytest
 import yaml
 from support.stores.spied import Spied
 
-from splitbrain.experiments.judge.verdicts import verdicts_of
+from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.nodes import Actor, Reply, Request
 
 COVERS = ("writes_lost_is_bound",)

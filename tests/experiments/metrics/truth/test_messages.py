@@ -11,7 +11,7 @@ from splitbrain.actors.services.distributed.inbox import TAKEN, Inbox
 from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.keeper import Keeper
 from splitbrain.actors.services.log.worker import Worker
-from splitbrain.experiments.metrics import measure_with_reasons
+from splitbrain.experiments.measure.metrics import measure_with_reasons
 
 COVERS = (
     *("lost_messages", "undelivered_messages", "doubled_messages"),

@@ -6,10 +6,10 @@ from support.histories.long import lengthened
 from support.histories.made import FAR, MS, NEAR, fault, operation, recording
 from support.stores.spied import Spied
 
-from splitbrain.experiments.metrics import columns, measure
-from splitbrain.experiments.metrics.client_waits import clients_ran_out
-from splitbrain.experiments.metrics.phases import MEASURED, PHASES, faults_among, phase_of
-from splitbrain.experiments.recording import Unsent
+from splitbrain.experiments.measure.metrics import columns, measure
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.measure.metrics.phases import MEASURED, PHASES, faults_among, phase_of
+from splitbrain.experiments.measure.recording import Unsent
 
 COVERS = ("leaderless_ms", "client_wait_mean_ms", "client_wait_max_ms")
 

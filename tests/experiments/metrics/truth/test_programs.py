@@ -6,7 +6,7 @@ from support import workload_runs
 from support.histories.final_reads import by_definition, random_set_run
 from support.toolchains import needs_stepper
 
-from splitbrain.experiments.metrics import METRICS, Sample
+from splitbrain.experiments.measure.metrics import METRICS, Sample
 
 SHARES = {"min": 0, "p50": 0.5, "p95": 0.95, "p99": 0.99, "max": 1}
 COVERS = ("messages_per_op", "ok_fraction", *(f"stable_latency_{name}_ms" for name in SHARES))

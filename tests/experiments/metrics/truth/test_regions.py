@@ -12,7 +12,7 @@ from splitbrain.actors.services.regions.browser import Browser
 from splitbrain.actors.services.regions.carts import Carts
 from splitbrain.actors.services.regions.directory import Directory
 from splitbrain.cluster.engine.drive import DrivenNode
-from splitbrain.experiments.metrics import measure_with_reasons
+from splitbrain.experiments.measure.metrics import measure_with_reasons
 
 COVERS = (
     *("items_lost", "items_returned", "cart_versions_max", "stale_carts_share"),

@@ -19,7 +19,7 @@ from splitbrain.actors.protocols.dynamo.messages import (
 from splitbrain.actors.protocols.dynamo.replica import encode
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.engine.drive import DrivenNode
-from splitbrain.experiments.workloads.siblings import Siblings
+from splitbrain.experiments.measure.workloads.siblings import Siblings
 
 COVERS = (
     *("writes_lost", "siblings_false", "resurrected", "false_conflicts", "siblings_max", "stale_reads_share"),

@@ -12,9 +12,9 @@ from support.watched_run import Request, WatchedLoop, watched_run
 import splitbrain
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.models.cpu import size_bytes
-from splitbrain.experiments.metrics import columns, measure
-from splitbrain.experiments.metrics.phases import phase_of
-from splitbrain.experiments.recording import Recording, long_history
+from splitbrain.experiments.measure.metrics import columns, measure
+from splitbrain.experiments.measure.metrics.phases import phase_of
+from splitbrain.experiments.measure.recording import Recording, long_history
 
 OF_REQUESTS = (
     *("operations", "ok", "failed", "rejected", "unknown_outcomes", "unsent", "unanswered", "availability"),

@@ -19,7 +19,7 @@ from splitbrain.actors.settings import DurationNs, Settings, Share, Size, Target
 from splitbrain.actors.state.key_value import KeyValue
 from splitbrain.actors.workload import Call, Workload
 from splitbrain.chaos.fault import Fault, Injected
-from splitbrain.experiments.checkers.linearizable.models import REFUSED
+from splitbrain.experiments.measure.checkers.linearizable.models import REFUSED
 
 
 class Copy(Message, frozen=True):

@@ -1,7 +1,0 @@
-"""Linearizability: every operation seems to take effect at one moment between its invoke and its return. Read
-`checker.py` first. It decides each key by `zones.py` or `search.py`, against a model from `models/`.
-"""
-
-from splitbrain.experiments.checkers.linearizable.checker import linearizable
-
-__all__ = ["linearizable"]

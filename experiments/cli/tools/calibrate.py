@@ -1,0 +1,44 @@
+"""`splitbrain calibrate`: measure this machine's costs into a file that experiments can name."""
+
+import sys
+from pathlib import Path
+
+import click
+import msgspec
+from rich.console import Console
+
+from splitbrain.cluster.models.capacity import write_capacity
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.terminal.output import Answer, answering, console, plain_table
+
+
+@click.command
+@click.argument("file", type=click.Path(path_type=Path), default=Path("machine.yaml"))
+@answering
+def calibrate(file: Path) -> Answer:
+    """Measure what messages, handlers and syncs cost on this machine, and write that to FILE (machine.yaml).
+
+    If an experiment names the file, its simulated hosts share one such machine, as real hosts do on Ray:
+
+    \b
+    splitbrain calibrate machine.yaml
+    splitbrain run leader-election --set cluster.capacity=machine.yaml
+    """
+    if file.is_dir() or not file.absolute().parent.is_dir():
+        raise BadRequest(f"{file} can't be written: name a file in an existing folder")
+    from splitbrain.benchmarks.calibration import measure, times_by_name
+
+    stderr = console(sys.stderr)
+    capacity = measure(lambda line: stderr.print(line, soft_wrap=True), file.absolute().parent)
+    with writing(file):
+        write_capacity(file, capacity)
+
+    def view(out: Console) -> None:
+        table = plain_table("cost of", "ns", right=1)
+        for name, value in times_by_name(capacity).items():
+            table.add_row(name, f"{value:,.2f}" if name.endswith("byte") else f"{value:,}")
+        out.print(table)
+        out.print(f"{capacity.machine}; written to {file}", soft_wrap=True)
+
+    return Answer({"file": str(file), "capacity": msgspec.to_builtins(capacity)}, view)

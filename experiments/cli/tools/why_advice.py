@@ -1,0 +1,156 @@
+"""The part of `splitbrain why` that says what the harm was, and which changes reduce it."""
+
+import shlex
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from rich.console import Console
+from rich.text import Text
+
+from splitbrain.experiments.compare.sentences import clause, quoted, sentence
+from splitbrain.experiments.results.harms.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
+from splitbrain.experiments.results.harms.result import Result
+from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.harms.table import (
+    CALM,
+    FAULTS,
+    NOT_CHECKED,
+    HarmCell,
+    cell_of,
+    checks_losses,
+    usual_cell,
+)
+from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
+from splitbrain.experiments.results.store import StoreError
+from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.tools.debug.advice.design import Design
+from splitbrain.experiments.tools.debug.advice.events import Event, events_of
+from splitbrain.experiments.tools.debug.advice.reruns import Reruns
+from splitbrain.experiments.tools.debug.advice.trials import Advice, MeasuredDesign, Trial, advice_for, values_text
+from splitbrain.experiments.views.terminal.output import Answer, console, is_json_output
+
+NOT_TESTED = "a step was not tested"
+NO_HARM = "there is no harm to reduce"
+NO_FILE = "that needs the experiment file of the run; give `why` that file"
+NOT_WANTED = "--no-changes was given"
+NO_RERUN = "a rerun of the unchanged design ended with an error"
+NO_ALTERNATIVE = "no known alternative concerns this harm"
+HOW_TO_TRY = "To try a change, add its --set line to your `splitbrain run`."
+NONE_OFFERED = "None of these changes is shown to help safely."
+
+
+class Subject(NamedTuple):
+    """What `why` is asked about."""
+
+    title: str
+    cell: HarmCell
+    design: Design | None
+    why_no_design: str = NO_FILE
+
+
+def print_now(lines: Iterable[str]) -> None:
+    """Print a part of the diagnosis, so that it can be read while the reruns go on."""
+    if not is_json_output():
+        print_lines(console(sys.stdout), list(lines))
+
+
+def advised(subject: Subject, reruns: Reruns, *, no_changes: bool) -> Answer:
+    """Print the diagnosis. Then try the changes, if there is a harm and a design."""
+    title, cell, design, why_not = subject
+    events: list[Event] = []
+    if worst := next(iter(cell.result.worst_first), None) if cell.result else None:
+        with suppress(StoreError):  # the summary has the harms even if the record is gone
+            events = events_of(worst)
+    print_now(_diagnosis_lines(title, cell, events))
+    advice = None
+    if cell.result is None or worst is None:
+        why_not = NOT_TESTED if cell.result and cell.result.is_untested else NO_HARM
+    elif no_changes:
+        why_not = NOT_WANTED
+    elif design:
+        advice = advice_for(design, cell.result, reruns)
+        why_not = "" if advice else NO_RERUN
+    changes = [_record(one, design) for one in advice.trials] if advice and design else []
+    document = {
+        "harms": [one.text for one in cell.statements],
+        "events": [one._asdict() for one in events],
+        "seeds": list(advice.seeds) if advice else [],
+        "unchanged": _phrases(advice.unchanged.faulty) if advice else None,
+        "changes": changes,
+        "paste": changes[0]["paste"] if changes else None,
+        "not_tried": why_not or None,
+    }
+
+    def view(out: Console) -> None:
+        width = min(out.width, COLUMNS)
+        if advice and design and advice.trials:
+            print_lines(out, list(_advice_lines(advice, design, width)))
+        else:
+            print_lines(out, wrapped(f"No change was tried: {why_not or NO_ALTERNATIVE}.", width))
+
+    return Answer(document, view)
+
+
+def _diagnosis_lines(title: str, cell: HarmCell, events: Iterable[Event]) -> list[str]:
+    width = min(console(sys.stdout).width, COLUMNS)
+    notes = dict.fromkeys(f"  ({statement.note})" for statement in cell.statements if statement.note)
+    texts = [f"{title}: {cell.text}", *notes, *(f"{at_ms / 1e3:7.2f} s  {short_lists(text)}" for at_ms, text in events)]
+    return [*(line for text in texts for line in wrapped(text, width, " " * 6)), ""]
+
+
+def _advice_lines(advice: Advice, design: Design, width: int) -> Iterator[Text | str]:
+    notes = Footnotes()
+    yield f"With the same faults, and seeds {advice.seeds[0]} to {advice.seeds[-1]}:"
+    yield Text("unchanged", "bold")
+    yield from _row_lines(advice.unchanged, width, notes)
+    for trial in advice.trials:
+        yield ""
+        yield from (Text(line, "bold") for line in wrapped(values_text(trial.values), width))
+        if trial.measured and trial.verdict:
+            yield from _row_lines(trial.measured, width, notes)
+            said = sentence(trial.verdict, most=len(trial.verdict.findings))  # so that no price is left out
+            yield from wrapped(f"  {said[0].upper()}{said[1:]}", width, " " * 4)
+        else:
+            yield "  a run ended with an error"
+        if trial.objections:
+            yield from wrapped(f"  not advised: {'; '.join(trial.objections)}", width, " " * 4)
+        elif trial.is_offered:
+            yield f"  {_options(design.sets_for(trial.values))}"
+        elif trial.verdict and trial.verdict.gains:
+            yield "  not advised: it is not shown to reduce this harm"
+    yield ""
+    yield from (Text(line, "dim") for note in notes.texts for line in wrapped(note, width, " " * 4))
+    if not checks_losses(advice.unchanged.faulty.runs):
+        yield from wrapped(NOT_CHECKED, width)
+    yield from wrapped(HOW_TO_TRY if advice.trials[0].is_offered else NONE_OFFERED, width)
+
+
+def _row_lines(measured: MeasuredDesign, width: int, notes: Footnotes) -> Iterator[Text]:
+    """A design's two cells. They stand below its name, since the paths of settings are too long for a column."""
+    cells = {CALM: usual_cell(measured.usual, with_checks=False), FAULTS: cell_of(measured.faulty, measured.usual)}
+    for title, cell in cells.items():
+        lines = cell_lines(cell.statements, width - len(CALM) - 2 * GAP, notes)
+        yield from side_by_side(([], [Text(title)], lines), (0, len(CALM), width))
+
+
+def _record(trial: Trial, design: Design) -> dict[str, Any]:
+    sets, verdict = design.sets_for(trial.values), trial.verdict
+    losses = [clause(loss, verdict.of) for loss in quoted(verdict.losses, verdict.of)] if verdict else []
+    return {
+        "sets": sets,
+        "outcome": trial.outcome,
+        "better_in": [kind for kind in trial.better_in if kind != "outage"],  # which is no kind of harm
+        "harms": _phrases(trial.measured.faulty) if trial.measured else None,
+        "price": [*trial.objections, *losses],
+        "paste": _options(sets) if trial.is_offered else None,
+    }
+
+
+def _phrases(result: Result) -> list[str]:
+    return [one.text for one in statements_of(result)]
+
+
+def _options(sets: Mapping[str, str]) -> str:
+    return shlex.join(word for path, text in sets.items() for word in ("--set", f"{path}={text}"))

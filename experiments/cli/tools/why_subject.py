@@ -1,0 +1,108 @@
+"""Finds the cell or the run that `splitbrain why` is asked about, with its harms and its experiment file."""
+
+import os
+from collections.abc import Mapping
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.experiments.cli.kept_code import use_kept_code
+from splitbrain.experiments.cli.show_group import cell_and_run
+from splitbrain.experiments.cli.tools.why_advice import NO_RERUN, Subject
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import require
+from splitbrain.experiments.define.plan.repeatable import why_no_changes
+from splitbrain.experiments.define.plan.scenarios import design_of, row_title, scenario_of
+from splitbrain.experiments.define.scenario import title_at
+from splitbrain.experiments.define.selection import only_name
+from splitbrain.experiments.define.spec.catalogue import experiment_file
+from splitbrain.experiments.results.harms.statements import Statement
+from splitbrain.experiments.results.harms.table import HarmCell, cell_of
+from splitbrain.experiments.results.store import StoreError, find_runs
+from splitbrain.experiments.results.store.folder import EXPERIMENT
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.results.survival.builder import table_of
+from splitbrain.experiments.results.survival.harm_table import harm_table
+from splitbrain.experiments.results.survival.table import Place, Survival
+from splitbrain.experiments.run.kept_code import folder_of
+from splitbrain.experiments.run.request import Changes, load_changed, overrides, plans_of
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.tools.debug.advice.design import Plans, design_in, is_calm_for
+from splitbrain.experiments.tools.debug.advice.reruns import Reruns
+from splitbrain.experiments.tools.debug.advice.trials import measure
+
+
+def of_run(plan: Plan, target: str, store: Path, changes: Changes, reruns: Reruns) -> Subject:
+    """A plan that the simulator can repeat."""
+    folder = folder_of(target, store)
+    file = folder / EXPERIMENT if folder else experiment_file(Path(target))
+    subject = _subject(
+        plan, HarmCell(None, (Statement(NO_RERUN, "unknown"),)), file, None if folder else overrides(changes)
+    )
+    plans = subject.design.plans if subject.design else None
+    measured = measure(plans or Plans(plan), [plan.seed], reruns, "to find its harms")
+    return subject._replace(cell=cell_of(measured.faulty, measured.usual)) if measured else subject
+
+
+def of_cell(target: str, store: Path, changes: Changes, reruns: Reruns) -> Subject:
+    """A cell of a stored table, or else of a file's. Raises BadRequest, InvalidFile or StoreError."""
+    file = experiment_file(Path(target))
+    if os.path.isfile(target) or (file != Path(target) and (changes.sets or not _is_stored(target, store))):
+        use_kept_code(file, store)  # it may be a stored run's copy
+        return _of_file(file, changes, reruns)
+    if changes.sets:
+        raise BadRequest(f"--set changes an experiment file, and {target} is none; leave it out")
+    variant, scenario = only_name("--variant", changes.variant), only_name("--scenario", changes.scenario)
+    table, run = cell_and_run(target, find_runs(store, target), variant, scenario)
+    place = next(one for row in table.rows for one in row.cells[0].places if one.shown[1].run == run.origin.run)
+    if why_no_changes(run.plan) or not place.result.shown:
+        return _subject(run.plan, _cell(table, place), None, None)
+    use_kept_code(run.path, store)
+    plan = plans_of(str(run.path), store, Changes(fabric=SIMULATOR)).plans[0]
+    return _subject(plan, _cell(table, place), run.path / EXPERIMENT, None)
+
+
+def _is_stored(target: str, store: Path) -> bool:
+    try:
+        return bool(find_runs(store, target))
+    except StoreError:
+        return False
+
+
+def _of_file(file: Path, changes: Changes, reruns: Reruns) -> Subject:
+    """Run a scenario at each of its places, and take the worst, as the table does."""
+    _, chosen = load_changed(file, changes)
+    if len(designs := dict.fromkeys(map(design_of, chosen))) > 1:
+        raise BadRequest(f"{file} has several designs: {some(designs)}; choose one with --variant, or --set its matrix")
+    require(chosen[0], "repeat", "why", "run the file, and give `why` the group")
+    _, every = load_changed(file, replace(changes, scenario=None))
+    plans = [one for one in every if one in chosen or is_calm_for(one, chosen[-1])]
+    runs = []
+    for ended in reruns.of(plans, "the scenario at each of its places"):
+        if isinstance(ended, Exception):
+            raise ended
+        runs.append(ended)
+    table = table_of({design_of(chosen[0]): runs})
+    place = table.rows[-1].cells[0].gravest
+    assert place  # since the scenario has run
+    return _subject(place.shown[0], _cell(table, place), file, overrides(changes))
+
+
+def _cell(table: Survival, place: Place) -> HarmCell:
+    usual = harm_table(table).usual.cells[0].result
+    assert usual  # since the table has runs
+    return cell_of(place.result, usual)
+
+
+def _subject(plan: Plan, cell: HarmCell, file: Path | None, sets: Mapping[str, str] | None) -> Subject:
+    title = design_of(plan)
+    if scenario := scenario_of(plan):
+        title += f", {title_at(row_title([plan]), scenario.place)}"
+        title += f" (not all of its {scenario.places_in_all:,} places were tried)" * bool(scenario.places_in_all)
+    if reason := why_no_changes(plan):
+        return Subject(title, cell, None, reason)
+    is_readable = (
+        file is not None and file.is_file() and (sets is not None or not file.is_symlink())
+    )  # as in `plans_of`
+    return Subject(title, cell, design_in(file, plan, sets) if file and is_readable else None)

@@ -1,0 +1,48 @@
+"""Plans. A plan describes one run of an experiment, with every default filled in.
+
+Read `plan.py` first: it defines `Plan`. `unfold.py` turns an experiment file into plans, and `actors.py` turns a plan
+into servers and clients.
+"""
+
+from splitbrain.chaos.schedule import Steady, Step
+from splitbrain.cluster.journal import RecordLevel
+from splitbrain.cluster.settings import ClusterSettings
+from splitbrain.experiments.define.plan.plan import (
+    FORMAT,
+    ClaimPlan,
+    ClusterPlan,
+    PartPlan,
+    Plan,
+    ServicePlan,
+    SteadyPlan,
+    StepPlan,
+    WorkloadPlan,
+    decode,
+    encode,
+    matrix_label,
+    plain_text,
+    point_name,
+    title_of,
+)
+
+__all__ = [
+    "FORMAT",
+    "ClaimPlan",
+    "ClusterPlan",
+    "ClusterSettings",
+    "PartPlan",
+    "Plan",
+    "RecordLevel",
+    "ServicePlan",
+    "Steady",
+    "SteadyPlan",
+    "Step",
+    "StepPlan",
+    "WorkloadPlan",
+    "decode",
+    "encode",
+    "matrix_label",
+    "plain_text",
+    "point_name",
+    "title_of",
+]

@@ -1,0 +1,405 @@
+"""Finds steps of a schedule that can have no effect, or not the one that they seem to ask for. Each is a warning."""
+
+from collections.abc import Generator, Iterator
+from typing import Any, NamedTuple
+
+from msgspec.structs import asdict
+
+from splitbrain.actors.real.container import ContainerActor
+from splitbrain.actors.settings import targets_in
+from splitbrain.chaos.fault import STOPS, outage_of
+from splitbrain.chaos.fault_groups import MEMBERSHIP_CHANGES
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.harmless import Design, why_harmless
+from splitbrain.chaos.planned_stop import why_no_drain
+from splitbrain.chaos.rollout import Rollout
+from splitbrain.chaos.schedule import NEVER_NS, names_in
+from splitbrain.chaos.step_hits import step_named_in
+from splitbrain.chaos.targets import LEADER_WORDS, REST, fixed_servers, how_many, is_drawn, is_known, region_mates
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.define.defaults import COUNTS_VOTERS, is_on
+from splitbrain.experiments.define.spec.fitted import Schedule, every_step, schedule_of
+from splitbrain.experiments.define.spec.idle_keys import idle_keys
+from splitbrain.experiments.define.spec.models import ExperimentFile
+from splitbrain.experiments.define.spec.parts import (
+    all_regions,
+    chosen,
+    fault_of_step,
+    systems_of,
+    topology_of,
+    workloads_of,
+)
+from splitbrain.experiments.define.spec.problem import Finding, Path
+from splitbrain.experiments.define.spec.schedule import TimeRange, earliest_ns, first_time_ns, servers_of
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.warning_table import Named, Warn
+
+
+class Timed(NamedTuple):
+    """A built-in fault whose times are known before the run."""
+
+    path: Path
+    step: Any
+    name: str
+    begin_ns: int
+    end_ns: int
+
+
+def idle_steps(file: ExperimentFile) -> Iterator[Named]:
+    """The warnings for the steps of a valid file. One with `allow_empty`, as in a mix, is allowed to do nothing."""
+    schedule = schedule_of(file)
+    if (topology := topology_of(file)) is None:
+        return
+    is_hunted = "hunt" in file.model_fields_set  # a hunt draws its own times and lengths
+    timed = [] if is_hunted else _timeline(schedule, topology)
+    design = _design(file, schedule)
+    yield from Warn.STEP_TIMES.of(_of_times(file, schedule, timed))
+    for path, step in every_step(schedule):
+        if step.probability == 0:
+            yield Warn.IDLE_STEP.at((*path, "probability"), "the step never happens; write a share above 0%")
+        for name in () if step.allow_empty else chosen(step, FAULTS):
+            fault = fault_of_step(step)
+            if not is_hunted:
+                yield from Warn.STEP_TIMES.of(_of_length(path, step, name, topology))
+            if harmless := why_harmless(name, asdict(fault), design):
+                yield Warn.IDLE_STEP.at((*path, name, *harmless.keys), f"{harmless.why}; {harmless.remedy}")
+            yield from Warn.IDLE_STEP.of(_of_settings((*path, name), fault, file))
+            yield from (Warn.IDLE_STEP.at((*path, name), message) for message in _of_targets(name, fault, topology))
+            if isinstance(fault, Rollout) and not fault.in_order:
+                yield from Warn.IDLE_STEP.of(_of_order((*path, name, "nodes"), fault, topology))
+    yield from idle_keys(file)
+    yield from Warn.IDLE_STEP.of(_members_already(file, schedule))
+    yield from Warn.IDLE_STEP.of(_drawn_once(schedule, file.duration))
+    reached = [entry for entry in timed if entry.begin_ns < file.duration]
+    yield from Warn.SERVERS_DOWN.of(_while_down(reached, topology, _limit_of(file, schedule, timed, topology)))
+
+
+def _drawn_once(schedule: Schedule, duration_ns: int) -> Iterator[Finding]:
+    """Find each `one_of` that runs several times with the same choice, unless it says `redraw: false`."""
+    steps = dict(every_step(schedule))
+    named = {step.name: path for path, step in steps.items() if step.name}
+
+    def is_repeated(path: Path) -> bool:
+        """Whether all chains of blocks and of `after` that lead to a step have one that recurs."""
+        unvisited, seen = [(path, True)], {path}
+        while unvisited:
+            path, counts_repeats = unvisited.pop()
+            step = steps[path]
+            if _recurs(step, duration_ns) or (counts_repeats and step.repeat > 1):
+                continue
+            if path[:-2] in steps:
+                unvisited.append((path[:-2], True))
+            elif step.after is None:
+                return False
+            awaited = {named[name] for name in names_in(step.after)} - seen
+            seen |= awaited
+            unvisited += [(other, False) for other in awaited]  # a step ends once, after all its repeats
+        return True
+
+    for path, step in steps.items():
+        if len(step.one_of or ()) > 1 and "redraw" not in step.model_fields_set and is_repeated(path):
+            remedy = "add redraw: true to draw each time, or redraw: false to keep that"
+            yield (*path, "one_of"), f"it is drawn once, so every repetition runs the same step; {remedy}"
+
+
+def _recurs(step: Any, duration_ns: int) -> bool:
+    """Whether a step's own trigger may begin it more than once."""
+    if step.every and (first_time_ns(step) or 0) + step.every >= min(duration_ns, step.end or duration_ns):
+        return False
+    return bool(step.count > 1 if step.count else step.every or step.random)
+
+
+def _design(file: ExperimentFile, schedule: Schedule) -> Design:
+    cluster, cpus = file.cluster, (service.cpu for service in (file.services or {}).values())
+    return Design(
+        has_rate=any(workload.settings.is_open for workload in workloads_of(file)),
+        has_costs=any((cluster.cpu, cluster.capacity, cluster.bandwidth, cluster.disk_throughput, *cpus)),
+        systems=[(system.kind, asdict(system.settings)) for system in systems_of(file).values()],
+        faults={name for _, step in every_step(schedule) for name in chosen(step, FAULTS)},
+    )
+
+
+def _has_programs(file: ExperimentFile) -> bool:
+    return any(why_no_drain(system.kind) for system in systems_of(file).values())
+
+
+def _needs_leader(step: Any) -> bool:
+    return not step.allow_empty and any(word in LEADER_WORDS for _, word in targets_in(fault_of_step(step)))
+
+
+def _members_already(file: ExperimentFile, schedule: Schedule) -> Iterator[Finding]:
+    """Find servers that are to join a cluster in which all vote from the start, and which none leaves."""
+    commands = [(path, step) for path, step in every_step(schedule) if step.fault or _is_command(step)]
+    all_vote = all(getattr(system.settings, "voters", 0) is None for system in systems_of(file).values())
+    if all_vote and all(step.add_node_ or step.replace_node_ or step.transfer_ for _, step in commands):
+        joins = [(path, step) for path, step in commands if not step.transfer_]
+        for path, step in joins[:1]:
+            if not step.allow_empty:
+                yield path, "all servers are members from the start; give the system fewer voters, as voters: 3"
+
+
+def _is_command(step: Any) -> bool:
+    return any(FAULTS[name].asks for name in chosen(step, FAULTS))
+
+
+def _of_times(file: ExperimentFile, schedule: Schedule, timed: list[Timed]) -> Iterator[Finding]:
+    """Find steps that begin too early or too late, and those that outlast the run or their own interval."""
+    ends = "the run ends" if file.final is None else "the final phase begins"
+    begins_ns = {entry.path: entry.begin_ns for entry in timed}
+    lasting = {step.name for _, step in every_step(schedule) if step.name and _lasts(step)}
+    for path, step in every_step(schedule):
+        begin_ns = begins_ns.get(path, first_time_ns(step) or 0)
+        if begin_ns >= file.duration:
+            yield path, f"its turn comes at {duration_text(begin_ns)}, but {ends} first, so it is never injected"
+        elif isinstance(step.at, TimeRange) and step.at > file.duration:
+            yield (*path, "at"), f"with some seeds {ends} first; end the range before {duration_text(file.duration)}"
+        elif step.end is not None and begin_ns >= step.end:
+            yield (*path, "end"), "the first injection would come after one interval, which is too late; add a start"
+        elif step.at is not None and begin_ns + earliest_ns(step.for_ or 0) > file.duration:
+            yield (*path, "for"), f"{ends} first; the fault is healed then"
+        elif step.every is not None and (step.for_ or 0) >= step.every:
+            yield (*path, "for"), "the fault is injected again before it has healed"
+        elif (step.every or step.random) and isinstance(step.until, int) and (step.end or step.count) is None:
+            yield (*path, "until"), "until heals the fault, but it is still injected afterwards; write end and for"
+        elif endless := [name for name in names_in(step.after) if name in lasting]:
+            yield (*path, "after"), f"{endless[0]} has no end, so this begins when it does; give it for: or until:"
+        if begins_ns.get(path) == 0 and schedule.steady is None and _needs_leader(step):
+            yield path, "no leader is elected yet at 0s; write when: leader elected, or a later time"
+
+
+def _lasts(step: Any) -> bool:
+    """Whether a step is a fault that stays active until the run ends."""
+    kinds = [FAULTS[name] for name in chosen(step, FAULTS)]
+    healed = step.for_ is not None or step.until is not None or (step.random and step.random.heal)
+    return any(not (kind.is_momentary or kind.ends_with_its_moves or kind.stays) for kind in kinds) and not healed
+
+
+def _of_length(path: Path, step: Any, name: str, topology: Topology) -> Iterator[Finding]:
+    """Find ends that a fault ignores, and recurring faults without an end."""
+    kind, moves_ns = FAULTS[name], _moves_ns(step, topology)
+    if name == "restart" and (step.for_ or 0) > moves_ns:
+        remedy = f"write down: {duration_text(step.for_)} in the restart, or use crash"
+        yield (*path, "for"), f"the servers are back after {duration_text(moves_ns)}; {remedy}"
+    elif name == "rolling_restart" and step.for_ and step.for_ <= moves_ns - fault_of_step(step).moves_ns(1):
+        yield (
+            (*path, "for"),
+            f"it ends before the last server's turn; leave for out, and it takes {duration_text(moves_ns)}",
+        )
+    elif (step.every or step.random) and (kind.takes_down or kind.splits_network):
+        is_limited = step.count or step.max_affected
+        if _lasts(step) and not is_limited:
+            yield path, "it recurs, but is never healed; add for, or count if the faults are to pile up"
+
+
+def _of_settings(path: Path, fault: Any, file: ExperimentFile) -> Iterator[Finding]:
+    if isinstance(fault, Rollout) and fault.stop in ("kill", "crash") and fault.grace_ns != Rollout().grace_ns:
+        yield (*path, "grace"), f"with stop: {fault.stop} no server drains; write stop: drain, or leave grace out"
+    if isinstance(fault, Rollout) and fault.stop is None and _has_programs(file):
+        yield path, "programs can't drain, so they crash; write stop: crash or stop: kill"
+    is_for_files = path[-1] == "power_loss" and (fault.lose != "all" or fault.keep)
+    if is_for_files and not any(issubclass(system.kind, ContainerActor) for system in systems_of(file).values()):
+        yield path, "lose and keep apply only to the files of real servers; leave them out"
+    if path[-1] == "region_cut" and len(set(all_regions(file))) == 1:
+        yield path, "there is no other region; set cluster.regions, or use partition"
+
+
+def _of_targets(name: str, fault: Any, topology: Topology) -> Iterator[str]:
+    """Why a fault's targets leave it nothing to hit, or less than they name."""
+    nodes = fixed_servers(getattr(fault, "nodes", None) or (), topology)
+    if peers := getattr(fault, "peers", None):
+        is_leader = peers == fault.nodes and set(peers) <= set(LEADER_WORDS)
+        if is_leader or (len(nodes) == 1 and nodes == fixed_servers(peers, topology)):
+            yield "a server has no link to itself; name other peers, or leave peers out"
+    if name == "partition":
+        yield from _of_partition(fault, topology)
+    if name == "transfer" and len(fixed_servers(fault.to, topology)) > 1:
+        yield "only one server can take the lead; name it, or write random in REGION"
+    words = [word for field, word in targets_in(fault) if field in ("nodes", "isolate", "between")]
+    drawn = sum(how_many((word,), topology) for word in words if is_drawn(word))
+    if drawn > topology.server_count or words.count("follower") >= max(2, topology.server_count):
+        yield f"there are too few servers for {drawn} different draws; name fewer, or add servers"
+
+
+def _of_order(path: Path, fault: Any, topology: Topology) -> Iterator[Finding]:
+    """Find a list of servers whose order is not, or not with every seed, the one in which they are taken."""
+    words = fault.nodes
+    if len(words) < 2 or all(map(is_drawn, words)):
+        return
+    listed = list(dict.fromkeys(node for word in words for node in sorted(fixed_servers((word,), topology))))
+    if not fixed_servers(words, topology) or listed != sorted(listed):
+        remedy = "write in_order: true"
+        yield path, f"the servers are taken in the order of their numbers, not of this list; {remedy}"
+
+
+def _of_partition(fault: Any, topology: Topology) -> Iterator[str]:
+    everyone = frozenset(topology.servers)
+    if fault.ring and max(map(len, topology.services.values())) < 4:
+        yield "a ring of fewer than 4 servers cuts no link; write bridge: random"
+    if fault.ring and (fault.clients or fault.direction != "both"):
+        yield "a ring has no sides, so clients and direction have no effect; leave them out"
+    if fault.halves == "regions" and len(set(topology.regions)) == 1:
+        yield "all servers are in one region; write halves: random, or set cluster.regions"
+    if fixed_servers(fault.isolate or (), topology) == everyone:
+        yield "these are all the servers; to cut them off from each other, write between: [A, B, C]"
+    if fault.bridge and len(everyone - fixed_servers(fault.bridge, topology)) < 2:
+        yield "a bridge needs two other servers; name fewer"
+    placed: frozenset[int] = frozenset()
+    for group in fault.between or ():
+        servers = everyone if group == (REST,) and not is_known(REST, topology) else fixed_servers(group, topology)
+        if servers and servers <= placed:
+            yield f"earlier groups have all servers of {', '.join(group)}; write groups that don't overlap"
+        placed |= fixed_servers(group, topology)
+
+
+def _moves_ns(step: Any, topology: Topology) -> int:
+    """How long a fault takes that ends by itself; 0 for any other."""
+    fault = fault_of_step(step)
+    if not fault.ends_with_its_moves:
+        return 0
+    return fault.moves_ns(how_many(tuple(word for _, word in targets_in(fault)), topology))
+
+
+def _timeline(schedule: Schedule, topology: Topology) -> list[Timed]:
+    """The faults with known times, in order of their begin."""
+    fixed = (
+        (path, step) for path, step in schedule.steps if step.at is not None and not isinstance(step.at, TimeRange)
+    )
+    timed = (entry for path, step in fixed for entry in _timed(path, step, step.at, topology))
+    return sorted(timed, key=lambda entry: entry.begin_ns)
+
+
+def _timed(path: Path, step: Any, now_ns: int, topology: Topology) -> Generator[Timed, None, int | None]:
+    """Yield the faults of a step that begins now. Returns when the next step begins; None if that is unknown."""
+    is_open = step.one_of or step.fault or step.during or step.probability < 1 or isinstance(step.until, str)
+    if is_open or isinstance(step.for_ or step.wait, TimeRange):
+        return None
+    for name in chosen(step, FAULTS):
+        moves_ns = _moves_ns(step, topology)
+        next_ns = max(now_ns, step.until or now_ns + (step.for_ or moves_ns))
+        end_ns = next_ns if step.until or step.for_ else NEVER_NS
+        yield Timed(
+            path, step, name, now_ns, min(end_ns, now_ns + moves_ns) if FAULTS[name].ends_with_its_moves else end_ns
+        )
+        now_ns = next_ns
+    for index, child in enumerate(step.sequence or ()):
+        if (after_ns := (yield from _timed((*path, "sequence", index), child, now_ns, topology))) is None:
+            return None
+        now_ns = after_ns
+    ends_ns: list[int | None] = [now_ns + (step.wait or 0)]
+    for index, child in enumerate(step.together or ()):
+        ends_ns.append((yield from _timed((*path, "together", index), child, now_ns, topology)))
+    return None if None in ends_ns or step.repeat > 1 else max(filter(None, ends_ns), default=0)
+
+
+class Outage(NamedTuple):
+    """The servers that a fault hits."""
+
+    entry: Timed
+    servers: frozenset[int]  # empty if the run decides them
+    unnamed: int  # how many, in that case
+
+
+def _outage(entry: Timed, topology: Topology) -> Outage:
+    fault = fault_of_step(entry.step)
+    words = tuple(word for field, word in targets_in(fault) if field in ("nodes", "region", "isolate"))
+    servers = fixed_servers(words, topology)
+    if entry.name == "region_cut" or getattr(fault, "whole", False):
+        servers = frozenset(region_mates(servers, topology))
+    if servers or len(topology.services) > 1:
+        return Outage(entry, servers, 0)
+    # The servers of an earlier step may be the very ones that are down.
+    further = tuple(word for word in words if is_known(word, topology) and not step_named_in(word))
+    return Outage(entry, servers, how_many(further, topology))
+
+
+class Limit(NamedTuple):
+    """What a file says of the limit on servers that are down."""
+
+    max_affected: int | str | None
+    voters: frozenset[int]  # at the start
+    known_until_ns: int  # from then on, only the run shows who votes
+
+
+def _limit_of(file: ExperimentFile, schedule: Schedule, timed: list[Timed], topology: Topology) -> Limit:
+    if not is_on(COUNTS_VOTERS, file.defaults):
+        return Limit(file.max_affected, frozenset(topology.servers), NEVER_NS)
+    voters = frozenset(
+        servers[0] + node
+        for system, servers in zip(systems_of(file).values(), topology.services.values(), strict=True)
+        for node in system.kind.deciders(system.settings, len(servers))
+    )
+    begins_ns = {entry.path: entry.begin_ns for entry in timed}
+    changes_ns = (begins_ns.get(path, 0) for path, step in every_step(schedule) if chosen(step, MEMBERSHIP_CHANGES))
+    return Limit(file.max_affected, voters, min(changes_ns, default=NEVER_NS))
+
+
+def _while_down(timed: list[Timed], topology: Topology, limit: Limit) -> Iterator[Finding]:
+    """Find faults on servers that are down all the while, and those that the limit on such servers would skip."""
+    active: list[Outage] = []
+    for entry in timed:
+        kind = FAULTS[entry.name]
+        active = [other for other in active if other.entry.end_ns > entry.begin_ns]
+        if kind.asks or not (active or kind.takes_down):
+            continue
+        outage = _outage(entry, topology)
+        message = _already_down(outage, active, topology) or _over_limit(outage, active, topology, limit)
+        if message is None and outage_of(kind) in (*STOPS, "pause"):
+            active = [*active[-topology.server_count :], outage]  # bounded, since a file may have thousands of steps
+        elif message is not None and not entry.step.allow_empty:
+            yield entry.path, message
+
+
+def _already_down(outage: Outage, active: list[Outage], topology: Topology) -> str | None:
+    entry = outage.entry
+    if entry.name in (
+        "wipe",
+        "bit_rot",
+        "command",
+        "misdirected_read",
+        "region_cut",
+    ):  # these also hit disks or clients
+        return None
+    stops = (other for other in active if outage_of(FAULTS[other.entry.name]) in STOPS)
+    covering = [other for other in stops if other.entry.end_ns >= entry.end_ns]
+    down = {node for other in covering for node in other.servers}
+    if outage.servers and outage.servers <= down:
+        cause = next(other.entry for other in covering if other.servers & outage.servers)
+        from splitbrain.experiments.text.node_ranges import listed_nodes  # lazy: most files have no such step
+
+        who = listed_nodes(outage.servers, topology)
+    elif entry.name == "restart" and (endless := [other for other in covering if other.entry.end_ns == NEVER_NS]):
+        names_others = 0 < len(outage.servers) < topology.server_count and not outage.servers & down
+        if entry.step.max_affected or names_others:
+            return None
+        cause, who = endless[0].entry, "its servers"
+    else:
+        return None
+    remedy = "name other servers"
+    if entry.begin_ns > cause.begin_ns:
+        remedy = f"to bring them back here, write for: {duration_text(entry.begin_ns - cause.begin_ns)} in that step"
+    return f"the {cause.name} at {duration_text(cause.begin_ns)} keeps {who} down in spite of this step; {remedy}"
+
+
+def _over_limit(outage: Outage, active: list[Outage], topology: Topology, limit: Limit) -> str | None:
+    """As the controller does, count per service unless the step or the file sets a limit."""
+    if not FAULTS[outage.entry.name].takes_down:
+        return None
+    given = servers_of(outage.entry.step.max_affected or limit.max_affected, topology.server_count)
+    if given is None and outage.entry.begin_ns > limit.known_until_ns:
+        return None
+    unnamed = outage.unnamed + sum(other.unnamed for other in active)
+
+    def too_many(servers: frozenset[int]) -> int | None:
+        hit, down = outage.servers & servers, {node for other in active for node in other.servers} & servers
+        together = min(len(servers), len(hit | down) + unnamed)
+        most = given or max((len(servers) - 1) // 2, len(hit), outage.unnamed)
+        return together if (hit - down or outage.unnamed) and together > most else None
+
+    for servers in map(frozenset, topology.services.values() if given is None else (topology.servers,)):
+        if (count := too_many(servers)) and (given or too_many(servers & limit.voters)):
+            problem = (
+                f"it {'may be' if unnamed else 'is'} skipped, since {count} of {len(servers)} servers would be down"
+            )
+            place = "in this step" if outage.entry.step.max_affected else "at the top of the file, or in this step,"
+            return f"{problem}; write max_affected: all {place} to allow that"
+    return None

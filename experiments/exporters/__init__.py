@@ -1,4 +1,0 @@
-"""Exports recorded and running experiments in the formats of other tools. For Prometheus read `meters.py` first;
-`scrape.py` serves its counts and `openmetrics.py` writes them. For traces read `spans.py` first; `chrome_trace.py`
-writes them for Perfetto and `otlp.py` for OpenTelemetry. `grafana/` pushes dashboards.
-"""

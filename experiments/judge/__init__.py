@@ -1,9 +1,0 @@
-"""Computes the verdicts on a run, on a group of runs, and on claims from texts.
-
-Start with `judge.py`. `verdicts.py` runs the checkers, `claims.py` compares claims with measurements, and
-`group.py` decides whether a group is ok. `step_records.py` says what became of each step of the schedule.
-"""
-
-from splitbrain.experiments.judge.judge import SCHEDULE, Judged, judge_group, judge_run, named_checkers
-
-__all__ = ["SCHEDULE", "Judged", "judge_group", "judge_run", "named_checkers"]

@@ -1,0 +1,181 @@
+"""Judge expectations: by one run's metrics and verdicts, or by all runs of a group."""
+
+import math
+import operator
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Literal, NamedTuple, TypeAlias
+
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.expect.grammar import (
+    Arithmetic,
+    Comparison,
+    Expectation,
+    Expression,
+    Number,
+    Reference,
+    VerdictIs,
+    parse,
+    references,
+)
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.metrics.reading import is_open_downtime
+
+Holds: TypeAlias = bool | Literal["unknown"]
+Metrics: TypeAlias = Mapping[str, float | None]
+
+_ENDLESS_MS = 1e30  # not infinity, whose product with 0 is undefined
+_COMPARE: dict[str, Callable[[float, float], bool]] = {
+    "<=": operator.le,
+    "<": operator.lt,
+    ">=": operator.ge,
+    ">": operator.gt,
+    "==": operator.eq,
+    "!=": operator.ne,
+}
+
+
+def checkers_named(texts: Iterable[str], variant: str | None) -> tuple[str, ...]:
+    """The checkers that expectations of this variant name, in their order."""
+    lines = map(parse, texts)
+    about = (line for line in lines if not line.variants or variant in line.variants)
+    return tuple(dict.fromkeys(line.checker for line in about if line.checker is not None))
+
+
+def expects_failure(line: Expectation) -> bool:
+    """Whether flawless runs would break a line, such as `writes_lost > 0` or `a.availability > b.availability`."""
+    if isinstance(line.claim, VerdictIs):
+        return not line.claim.valid
+    order = _order(line.claim, {reference: _best_value(reference) for reference in line.references})
+    return order is not None and not _COMPARE[line.claim.operator](order, 0)
+
+
+def _best_value(reference: Reference) -> float | None:
+    metric = metric_definition(reference.name)
+    return {"lower": 0.0, "higher": 1.0 if metric.unit == "share" else _ENDLESS_MS}.get(metric.better)
+
+
+class GroupRun(NamedTuple):
+    """One run of a group."""
+
+    variant: str | None
+    pairing: tuple[Any, ...]  # equal in runs that are compared: seed, matrix point, fabric
+    metrics: Metrics
+    verdicts: Mapping[str, Verdict]
+    has_lost_clients: bool = False  # then it can break a line, but not meet one
+
+
+def judge(line: Expectation, metrics: Metrics, verdicts: Mapping[str, Verdict]) -> tuple[Holds, Any]:
+    """Judge a line by one run.
+
+    Returns: whether it holds, and the value that it was judged by: the checker's verdict, or the left side's value (of
+        a lone metric in its own unit). Without data, or with a verdict of unknown, it is unknown. So it is if a
+        downtime is only a lower bound, and a longer one would change the outcome.
+    """
+    if isinstance(line.claim, VerdictIs):
+        verdict = verdicts[line.claim.checker]
+        holds: Holds = "unknown" if verdict.valid == "unknown" else verdict.valid is line.claim.valid
+        return holds, {True: "valid", False: "invalid"}.get(verdict.valid, "unknown")  # type: ignore[arg-type]
+    return _compare(line.claim, {reference.variant: metrics for reference in line.references})
+
+
+def judge_group(line: Expectation, runs: Sequence[GroupRun]) -> tuple[Holds, Any, tuple[str, ...]]:
+    """Judge a line by all runs of a group: by each pair of the variants that it compares, or by a share of runs.
+
+    Returns: whether it holds; the values that it was judged by, one a run or pair; the variants that it names.
+    """
+    compared = tuple(dict.fromkeys(ref.variant for ref in line.references if ref.variant))
+    outcomes = _pairs(line, runs, compared) if compared else _each(line, runs)
+    values = [value for _, value in outcomes]
+    variants = compared or line.variants
+    if not outcomes:
+        return "unknown", None, variants
+    held = sum(holds is True for holds, _ in outcomes)
+    open_ = sum(holds == "unknown" for holds, _ in outcomes)
+    needed = max(1, (1.0 if line.share is None else line.share) * len(outcomes) - 1e-9)
+    if held >= needed:
+        return True, values, variants
+    return ("unknown" if held + open_ >= needed else False), values, variants
+
+
+def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:
+    """The values from `judge_group` as text: from the smallest to the largest, or the verdicts if there are no numbers.
+
+    Args:
+        number: formats a number.
+    """
+    numbers = [item for item in values if isinstance(item, int | float) and not isinstance(item, bool)]
+    if numbers:
+        text = " to ".join(dict.fromkeys((number(min(numbers)), number(max(numbers)))))
+    else:
+        text = ", ".join(sorted({"no value" if item is None else str(item) for item in values}))
+    return text if len(values) == 1 else f"{text} in {len(values)} runs"
+
+
+def _each(line: Expectation, runs: Sequence[GroupRun]) -> list[tuple[Holds, Any]]:
+    meant = [run for run in runs if not line.variants or run.variant in line.variants]
+    return [_unless_clients_lost(judge(line, run.metrics, run.verdicts), [run]) for run in meant]
+
+
+def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str]) -> list[tuple[Holds, Any]]:
+    """One outcome for each pairing that all compared variants have a run of."""
+    assert isinstance(line.claim, Comparison)
+    by_pairing: dict[tuple[Any, ...], dict[str | None, GroupRun]] = {}
+    for run in runs:
+        by_pairing.setdefault(run.pairing, {})[run.variant] = run
+    outcomes = []
+    for together in by_pairing.values():
+        if all(variant in together for variant in compared):
+            outcome = _compare(line.claim, {variant: run.metrics for variant, run in together.items()})
+            outcomes.append(_unless_clients_lost(outcome, [together[variant] for variant in compared]))
+    return outcomes
+
+
+def _unless_clients_lost(outcome: tuple[Holds, Any], runs: Iterable[GroupRun]) -> tuple[Holds, Any]:
+    """An outcome that rests on these runs. A pass becomes unknown if one of them lost clients."""
+    holds, measured = outcome
+    if holds is True and any(run.has_lost_clients for run in runs):
+        return "unknown", measured
+    return outcome
+
+
+def _compare(claim: Comparison, by_variant: Mapping[str | None, Metrics]) -> tuple[Holds, float | None]:
+    named = (*references(claim.left), *references(claim.right))
+    values = {ref: by_variant[ref.variant].get(ref.name + ref.labels) for ref in named}
+    shown = values[claim.left] if isinstance(claim.left, Reference) else value(claim.left, values.get)
+    bounds = (ref for ref in values if is_open_downtime(ref.name + ref.labels, by_variant[ref.variant]))
+    orders = [_order(claim, each) for each in (values, *(values | {ref: _ENDLESS_MS} for ref in bounds))]
+    if -1 in orders and 1 in orders:  # the sides are equal somewhere between
+        orders.append(0)
+    outcomes: set[Holds] = {"unknown" if order is None else _COMPARE[claim.operator](order, 0) for order in orders}
+    return outcomes.pop() if len(outcomes) == 1 else "unknown", shown
+
+
+def _order(claim: Comparison, values: Mapping[Reference, float | None]) -> float | None:
+    """-1, 0 or 1 if the left side is smaller, equal or larger; NaN if a side is NaN, and None if it has no value."""
+    left, right = value(claim.left, values.get), value(claim.right, values.get)
+    if left is None or right is None:
+        return None
+    return 0 if left == right else int(left > right) - int(left < right) or math.nan
+
+
+def value(expression: Expression, value_of: Callable[[Reference], float | None]) -> float | None:
+    """The value of an expression in base units; None if a metric has no data, or on division by zero."""
+    match expression:
+        case Number():
+            return expression.value
+        case Reference():
+            measured = value_of(expression)
+            return None if measured is None else expression.in_base_units(measured)
+        case Arithmetic():
+            left, right = value(expression.left, value_of), value(expression.right, value_of)
+            if left is None or right is None or (expression.operator == "/" and right == 0):
+                return None
+            return _ARITHMETIC[expression.operator](left, right)
+
+
+_ARITHMETIC: dict[str, Callable[[float, float], float]] = {
+    "+": operator.add,
+    "-": operator.sub,
+    "*": operator.mul,
+    "/": operator.truediv,
+}

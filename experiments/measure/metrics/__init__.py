@@ -1,0 +1,355 @@
+"""Metrics: the numbers that are computed from the recording of a run, such as latency, availability and recovery time.
+Read `sample.py` first: it defines `Metric` and its input, `Sample`. `operations.py` has the most common metrics.
+`METRICS` lists all of them and `measure` computes them. To add one, add a row to the file of its topic.
+
+Metrics with labels are also given for each client region and function, and each pair of them, or for each kind of
+fault or type of message: `latency_p99_ms[region=eu-west-1,op=write]`, `recovery_max_ms[fault=crash]`,
+`bytes_sent[type=AppendEntries]`. With several services, each metric is also given for the requests to each of them, by
+clients and by other services: `latency_p99_ms[service=db]`. With several workloads, metrics of operations are given
+for each of them, and those of a service for each of its callers: `availability[workload=shoppers]`,
+`latency_p99_ms[workload=web,service=db]`. Where a system has many groups, the metrics of leaders and logs are given for
+each: `elections[group=7]`. A metric without data is None. So is one whose assumptions don't hold in the run;
+`measure_with_reasons` says why. `phases.py` has the labels `phase`, `before`, `during` and `after`.
+"""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import product
+
+import msgspec
+
+from splitbrain.actors.errors import is_answered
+from splitbrain.actors.history import CallBegan, Operation
+from splitbrain.cluster.journal import MessageSent
+from splitbrain.experiments.measure.checkers.final_reads import settled
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.caches import CACHES
+from splitbrain.experiments.measure.metrics.clocks import CLOCKS
+from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
+from splitbrain.experiments.measure.metrics.downtime import DOWNTIME, DOWNTIMES, IS_BOUND, labelled_downtimes
+from splitbrain.experiments.measure.metrics.event_stores import EVENT_STORES
+from splitbrain.experiments.measure.metrics.faults import FAULTS
+from splitbrain.experiments.measure.metrics.final_reads import FINAL_READS
+from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
+from splitbrain.experiments.measure.metrics.leaders import LEADERS
+from splitbrain.experiments.measure.metrics.logs import LOGS
+from splitbrain.experiments.measure.metrics.messages import MESSAGES, lags
+from splitbrain.experiments.measure.metrics.operations import OPERATIONS
+from splitbrain.experiments.measure.metrics.outages import Span
+from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
+from splitbrain.experiments.measure.metrics.phases import phases_in
+from splitbrain.experiments.measure.metrics.programs import PROGRAMS
+from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
+from splitbrain.experiments.measure.metrics.regions import REGIONS
+from splitbrain.experiments.measure.metrics.replicas import REPLICAS
+from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Outcome, Sample
+from splitbrain.experiments.measure.metrics.services import SERVICES
+from splitbrain.experiments.measure.metrics.shared_counts import Part, SharedCounts, after_warm_up
+from splitbrain.experiments.measure.metrics.staleness import STALENESS, curves
+from splitbrain.experiments.measure.metrics.standbys import STANDBYS
+from splitbrain.experiments.measure.metrics.storage import STORAGE
+from splitbrain.experiments.measure.metrics.traffic import TRAFFIC
+from splitbrain.experiments.measure.metrics.transactions import TRANSACTIONS
+from splitbrain.experiments.measure.recording import Observed, Recording
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+from splitbrain.experiments.measure.recording.in_groups import by_group
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.recording.service_counts import together
+from splitbrain.experiments.measure.recording.services import by_service, by_workload
+
+__all__ = [
+    "CONSISTENCY_METRICS",
+    "KEY_METRICS",
+    "METRICS",
+    "RESERVED",
+    "SERVICE",
+    "Metric",
+    "Recovery",
+    "Sample",
+    "after_warm_up",
+    "is_answered",
+    "measure",
+    "measure_with_reasons",
+    "metric_definition",
+    "own_among",
+    "recoveries",
+    "trusted",
+]
+
+METRICS: dict[str, Metric] = {
+    row.name: row
+    for row in (
+        *(*OPERATIONS, *DOWNTIMES, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES, *REPLICAS, *STALENESS, *CACHES),
+        *(*TRANSACTIONS, *DISTRIBUTED, *MESSAGES, *REGIONS, *HOT_KEYS, *CLOCKS),
+        *(*STANDBYS, *STORAGE, *EVENT_STORES, *FINAL_READS, *PROGRAMS),
+    )
+}
+
+RESERVED = METRICS.keys() - {metric.name for metric in DOWNTIMES}
+"""The names that no own metric may have. Releases allowed the others, so there the user's metric takes the name."""
+
+SERVICE = "service"
+"""The label that names the service, in a run with several."""
+
+COMMITS = "commits"
+
+CONSISTENCY_METRICS = ("stale_reads_share", "stale_age_max_ms", "writes_lost")
+KEY_METRICS = (
+    "availability",
+    "uptime",
+    "longest_outage_ms",
+    "throughput_ops_s",
+    "latency_p50_ms",
+    "latency_p99_ms",
+    *CONSISTENCY_METRICS,
+    "recovery_max_ms",
+    "leaderless_ms",
+    "elections",
+)
+"""The metrics that are shown first, if a run has them."""
+
+
+def metric_definition(name: str) -> Metric:
+    """The definition of a metric, whose name may have labels. One that is not built in is the user's own."""
+    name = MetricName.parse(name).metric
+    return METRICS.get(name) or own_metric(name)
+
+
+def own_among(names: Iterable[str]) -> list[str]:
+    """The user's own metrics among those of some runs, each once."""
+    return [name for name in dict.fromkeys(names) if not MetricName.parse(name).labels and name not in METRICS]
+
+
+def measure(recording: Recording, views: Mapping[str, Recording] | None = None) -> dict[str, float | None]:
+    """Every metric of METRICS by name, then the labelled forms and the user's own; None where there is no data.
+
+    Args:
+        views: what `by_service` gives for this recording, if the caller has it already.
+    """
+    return measure_with_reasons(recording, views)[0]
+
+
+def measure_with_reasons(
+    recording: Recording, views: Mapping[str, Recording] | None = None
+) -> tuple[dict[str, float | None], dict[str, str]]:
+    """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
+    if recording.final is None:
+        outcomes = _outcomes(recording, views)
+    else:
+        of_final_state = _of_final_state(settled(recording))
+        outcomes = _outcomes(before_final_wait(recording), None, skipped=of_final_state) | of_final_state
+    own = {name: outcome for name, outcome in own_outcomes(recording).items() if name not in RESERVED}
+    if DOWNTIME.name in own:
+        outcomes[IS_BOUND.name] = None
+    outcomes |= own
+    values = {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in outcomes.items()}
+    return values, {name: str(outcome) for name, outcome in outcomes.items() if isinstance(outcome, NoValue)}
+
+
+def _of_final_state(recording: Recording) -> dict[str, Outcome]:
+    """The metrics that include the final phase, for the whole run and for each service."""
+    views = {f"[{SERVICE}={name}]": settled(view) for name, view in by_service(recording).items()}
+    samples = {label: Sample(view, after_warm_up(view)) for label, view in {"": recording, **views}.items()}
+    return {
+        metric.name + label: metric.outcome(sample)
+        for label, sample in samples.items()
+        for metric in METRICS.values()
+        if metric.of_final_state and not (label and metric.of_run)
+    }
+
+
+def _outcomes(
+    recording: Recording, views: Mapping[str, Recording] | None, *, skipped: Collection[str] = ()
+) -> dict[str, Outcome]:
+    """All built-in metrics with their labels. Those of the whole run that are `skipped` are None."""
+    counted = after_warm_up(recording)
+    unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
+    phases = phases_in(recording)
+    shared = SharedCounts(recording, list(phases.values()))
+    views = by_service(recording) if views is None else views
+    if views:
+        counts = together(view.counts for view in views.values() if view.counts)
+        recording = msgspec.structs.replace(recording, counts=counts)
+    whole = Sample(recording, counted, unsent, shared=shared)
+    outcomes = {name: None if name in skipped else metric.outcome(whole) for name, metric in METRICS.items()}
+    for label, sample in _labels(recording, counted, shared):
+        outcomes |= _labelled(sample, label)
+    for kind, messages in sorted(_by_type(recording.messages).items()):
+        outcomes |= _labelled(Sample(recording, counted, messages=messages, shared=shared), f"type={kind}")
+    for fault in sorted({fault.fault for fault in recording.faults}):
+        of_kind = Sample(recording, counted, fault=fault, recovered=whole.recoveries, shared=shared)
+        outcomes |= _labelled(of_kind, f"fault={fault}")
+    outcomes |= _of_phases(recording, phases, shared)
+    outcomes |= labelled_downtimes(recording) | curves(recording) | lags(recording)
+    workloads = by_workload(recording)
+    if len(workloads) > 1:
+        outcomes |= _of_workloads(workloads)
+    outcomes |= _of_groups(recording)
+    for name, view in views.items():
+        outcomes |= _of_service(view, f"{SERVICE}={name}")
+    return outcomes | _of_all_logs(outcomes, views, recording.traffic.sent)
+
+
+def _of_phases(recording: Recording, phases: Mapping[str, Span], shared: SharedCounts) -> dict[str, Outcome]:
+    """The metrics of each phase: for all clients, by region, by function and by both."""
+    outcomes: dict[str, Outcome] = {}
+    parts = {part: shared.unsent(*part) for part in _parts(recording, shared)}
+    for phase, span in phases.items():
+        for (region, function), every_unsent in parts.items():
+            unsent = [operation for operation in every_unsent if span.begin_ns <= operation.intended_ns < span.end_ns]
+            sample = Sample(recording, (), unsent, region=region, function=function, shared=shared, phase=span)
+            outcomes |= _labelled(sample, ",".join(filter(None, (_label(region, function), phase))))
+    return outcomes
+
+
+def _of_all_logs(outcomes: Mapping[str, Outcome], services: Collection[str], messages: int) -> dict[str, Outcome]:
+    """The metrics of logs, summed over the services, since each service's log is indexed separately."""
+    totals: dict[str, Outcome] = {}
+    for name in (COMMITS, *(metric.name for metric in LOGS)):
+        parts = [outcomes[f"{name}[{SERVICE}={service}]"] for service in services]
+        totals[name] = _sum(parts) if any(part is not None for part in parts) else outcomes[name]
+    if isinstance(commits := totals[COMMITS], int) and commits:
+        totals["messages_per_commit"] = messages / commits
+    return totals
+
+
+def _sum(parts: Iterable[Outcome]) -> Outcome:
+    """The sum of the parts that have data, or the first `NoValue` among them."""
+    total: float = 0
+    for part in parts:
+        if isinstance(part, NoValue):
+            return part
+        total += part or 0
+    return total
+
+
+def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
+    """The metrics of leaders and logs for each consensus group, and the totals of the log metrics."""
+    samples = {group: Sample(view, ()) for group, view in by_group(recording).items()}
+    outcomes = {
+        f"{metric.name}[group={group}{label}]": metric.outcome(sample)
+        for group, sample in samples.items()
+        for metric in (*LEADERS, *LOGS)
+    }
+    total_label = f"[{label.removeprefix(',')}]" if label else ""
+    for metric in LOGS if samples else ():
+        outcomes[metric.name + total_label] = _sum(
+            outcomes[f"{metric.name}[group={group}{label}]"] for group in samples
+        )
+    if samples:
+        outcomes[COMMITS + total_label] = sum(sample.reach or 0 for sample in samples.values()) or None
+    return outcomes
+
+
+def _of_service(view: Recording, label: str) -> dict[str, Outcome]:
+    """Every metric for one service's view of a recording; metrics of operations also by function."""
+    counted = after_warm_up(view)
+    unsent = [operation for operation in view.abandoned if operation.intended_ns >= view.warm_up_ns]
+    shared = SharedCounts(view)
+    whole = Sample(view, counted, unsent, shared=shared)
+    outcomes = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
+    of_functions: dict[str, Outcome] = {}
+    for function in shared.functions():
+        sample = _sample_of_label(view, counted, shared, region=None, function=function)
+        of_functions |= _labelled(sample, f"op={function}", f",{label}")
+    outcomes |= of_functions
+    if _lacks_calls(view):
+        names = [f"{metric.name}[{label}]" for metric in (*OPERATIONS, DOWNTIME, *FAULTS) if not metric.of_run]
+        outcomes |= dict.fromkeys([*names, *of_functions], NoValue("record: history does not keep calls by services"))
+        outcomes[f"{IS_BOUND.name}[{label}]"] = None
+    else:
+        outcomes |= labelled_downtimes(view)
+    return outcomes | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
+
+
+def _lacks_calls(view: Recording) -> bool:
+    """Whether other services call this one, and their calls are not recorded."""
+    is_called = not view.history or any(view.topology.focus in service.calls for service in view.known_of.values())
+    return is_called and CallBegan in view.unrecorded
+
+
+def _of_workloads(views: Mapping[str, Recording], label: str = "") -> dict[str, Outcome]:
+    """The metrics of operations by workload."""
+    outcomes: dict[str, Outcome] = {}
+    for workload, view in views.items():
+        unsent = [operation for operation in view.abandoned if operation.intended_ns >= view.warm_up_ns]
+        sample = Sample(view, after_warm_up(view), unsent, shared=SharedCounts(view))
+        outcomes |= _labelled(sample, f"workload={workload}", label)
+    return outcomes
+
+
+def trusted(metrics: Mapping[str, float | None], *, too_small: bool) -> Mapping[str, float | None]:
+    """The metrics without those of performance, if the machine was too small for the run."""
+    if not too_small:
+        return metrics
+    return {name: value for name, value in metrics.items() if not metric_definition(name).of_performance}
+
+
+def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, Outcome]:
+    """The metrics that support every label in `label`, a text such as `region=eu-west-1,op=write`, except downtime.
+
+    Args:
+        more: the label of a service, with a leading comma; it is added to every metric.
+    """
+    given = {part.partition("=")[0] for part in label.split(",")}
+    matching = (metric for metric in METRICS.values() if metric.labels and given.issubset(metric.labels))
+    return {f"{metric.name}[{label}{more}]": metric.outcome(sample) for metric in matching if metric not in DOWNTIMES}
+
+
+def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:
+    by_type: dict[str, list[Observed]] = defaultdict(list)
+    for observed in messages:
+        assert isinstance(observed.event, MessageSent)
+        by_type[observed.event.kind].append(observed)
+    return by_type
+
+
+def _labels(recording: Recording, counted: Sequence[Operation], shared: SharedCounts) -> Iterator[tuple[str, Sample]]:
+    """Operations by client region, by function, and by both, under their labels."""
+    for region, function in _parts(recording, shared):
+        if label := _label(region, function):
+            yield label, _sample_of_label(recording, counted, shared, region=region, function=function)
+
+
+def _parts(recording: Recording, shared: SharedCounts) -> Iterator[Part]:
+    return product((*_client_regions(recording), None), (None, *shared.functions()))
+
+
+def _sample_of_label(
+    recording: Recording,
+    counted: Sequence[Operation],
+    shared: SharedCounts,
+    *,
+    region: str | None,
+    function: str | None,
+) -> Sample:
+    unsent = [
+        operation for operation in shared.unsent(region, function) if operation.intended_ns >= recording.warm_up_ns
+    ]
+    selected = _select_operations(recording, counted, region, function)
+    return Sample(recording, selected, unsent, region=region, function=function, shared=shared)
+
+
+def _select_operations(
+    recording: Recording, operations: Sequence[Operation], region: str | None, function: str | None
+) -> Sequence[Operation]:
+    """The operations from clients of a region, of a function, or of both."""
+    if isinstance(operations, LongHistory):
+        conditions = {"region = ?": region, "function = ?": function}
+        given = {condition: name for condition, name in conditions.items() if name is not None}
+        return operations.only(" AND ".join(given), *given.values())
+    if function is not None:
+        operations = [operation for operation in operations if operation.function == function]
+    if region is not None:
+        regions = recording.topology.regions
+        operations = [operation for operation in operations if regions[operation.node] == region]
+    return operations
+
+
+def _client_regions(recording: Recording) -> list[str]:
+    return sorted({recording.topology.regions[client] for client in recording.topology.clients})
+
+
+def _label(region: str | None, function: str | None) -> str:
+    parts = ("region", region), ("op", function)
+    return ",".join(f"{name}={value}" for name, value in parts if value is not None)

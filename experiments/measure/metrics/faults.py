@@ -1,0 +1,64 @@
+"""Metrics of faults: recovery times."""
+
+from collections.abc import Callable
+
+from splitbrain.experiments.measure.metrics.percentiles import percentile
+from splitbrain.experiments.measure.metrics.sample import Metric, Sample, in_ms
+
+BY = ("fault",)
+RECOVERY = (
+    "time from a fault's injection until operations due since then are answered: one at all, and one of each client "
+    "node after its bad stretch; at most until the next fault or the end. A bad stretch lasts until the operation "
+    "falls due by which the node's uptime since the injection is furthest behind 90% of its uptime in steady state, "
+    "where the last second before a fault is left out"
+)
+BOUND = "faults whose recovery time is only a lower bound (see `recovery_max_ms`), because"
+
+
+def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
+    return lambda sample: in_ms(percentile(sample.recoveries_ns, per_mille))
+
+
+def _unrecovered(sample: Sample) -> int | None:
+    return sum(row.open for row in sample.recoveries) if sample.recoveries else None
+
+
+def _cut_short(sample: Sample) -> int | None:
+    return sum(row.cut_short for row in sample.recoveries) if sample.recoveries else None
+
+
+def _injected(sample: Sample) -> int:
+    return sum(sample.fault in (None, fault.fault) for fault in sample.recording.faults)
+
+
+FAULTS = (
+    Metric(
+        "recovery_p50_ms",
+        "ms",
+        "median over the faults of the time in `recovery_max_ms`",
+        _recovery_ms(500),
+        "lower",
+        0.1,
+        labels=BY,
+    ),
+    Metric(
+        "recovery_p99_ms",
+        "ms",
+        "99th percentile over the faults of the time in `recovery_max_ms`",
+        _recovery_ms(990),
+        "lower",
+        0.1,
+        labels=BY,
+    ),
+    Metric("recovery_max_ms", "ms", f"longest {RECOVERY}", _recovery_ms(1000), "lower", 0.2, labels=BY),
+    Metric("unrecovered", "count", f"{BOUND} the run ended too soon", _unrecovered, "lower", labels=BY),
+    Metric(
+        "recoveries_cut_short",
+        "count",
+        f"{BOUND} the next fault came too soon",
+        _cut_short,
+        "lower",
+        labels=BY,
+    ),
+    Metric("faults_injected", "count", "injections", _injected, labels=BY, of_run=True),
+)

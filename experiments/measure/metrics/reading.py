@@ -1,0 +1,59 @@
+"""What views must know to show a run's metrics: which values are bounds, and whose outage was the longest."""
+
+from collections.abc import Mapping
+
+from splitbrain.experiments.measure.metric_name import MetricName
+
+_RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
+_BOUND_IF = {
+    "downtime_ms": ("downtime_is_bound",),
+    **dict.fromkeys(_RECOVERIES, ("unrecovered", "recoveries_cut_short")),
+}
+
+WORST_OUTAGE = "longest_outage_ms[worst region]"
+"""Views use this name like a metric's. Without a label, an outage is only the time in which no region is served."""
+
+
+def may_be_bound(name: str) -> bool:
+    """Whether `is_lower_bound` can hold for a metric."""
+    return MetricName.parse(name).metric in _BOUND_IF
+
+
+def is_lower_bound(name: str, metrics: Mapping[str, float | None]) -> bool:
+    """Whether the true value may be larger: it is a downtime or a recovery time, and a recovery was not seen."""
+    metric, labels = MetricName.parse(name)
+    return any(metrics.get(str(MetricName(count, labels))) for count in _BOUND_IF.get(metric, ()))
+
+
+def is_open_downtime(name: str, metrics: Mapping[str, float | None]) -> bool:
+    """Whether expectations treat a value as a lower bound. They take a recovery time as it is, as releases did."""
+    return MetricName.parse(name).metric == "downtime_ms" and is_lower_bound(name, metrics)
+
+
+def counts_all_losses(metrics: Mapping[str, float | None]) -> bool:
+    """Whether a run has a `writes_lost` that is more than a lower bound."""
+    return "writes_lost" in metrics and not metrics.get("writes_lost_is_bound")
+
+
+def may_hide_losses(name: str, metrics: Mapping[str, float | None]) -> bool:
+    """Whether a metric is a `writes_lost` of 0 that proves nothing, since it is only a lower bound."""
+    metric, labels = MetricName.parse(name)
+    is_bound = bool(metrics.get(str(MetricName("writes_lost_is_bound", labels))))
+    return metric == "writes_lost" and metrics.get(name) == 0 and is_bound
+
+
+def shows_lost_writes(metrics: Mapping[str, float | None]) -> bool:
+    """Whether a run's `writes_lost` is exact, or has losses that `writes_missing` lacks."""
+    return counts_all_losses(metrics) or bool(metrics.get("writes_lost") and not metrics.get("writes_missing"))
+
+
+def worst_outage(metrics: Mapping[str, float | None]) -> tuple[str | None, float] | None:
+    """The region with the longest outage, and that outage in ms. The region is None unless clients are in several."""
+    of_regions = {}
+    for name, value in metrics.items():
+        match MetricName.parse(name):
+            case "longest_outage_ms", [("region", region)] if value is not None:
+                of_regions[region] = value
+    if len(of_regions) > 1:
+        return max(of_regions.items(), key=lambda pair: pair[1])
+    return None if (overall_ms := metrics.get("longest_outage_ms")) is None else (None, overall_ms)

@@ -1,0 +1,39 @@
+"""The services on which a workload depends."""
+
+from splitbrain.actors.history import CallBegan
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+
+
+def called_services(plan: Plan, workload: str) -> set[str]:
+    """The services to which a workload's clients send their requests; by default, the plan's first."""
+    return {planned.service or plan.parts[0].name for planned in plan.workloads if planned.called == workload}
+
+
+def needed_services(plan: Plan, run: Recording, workload: str) -> set[str]:
+    """The service that a workload calls, and those that this calls, directly or not."""
+    needed = called_services(plan, workload)
+    calls = _calls_between_services(plan, run)
+    while True:
+        callees = {callee for caller, callee in calls if caller in needed}
+        if callees <= needed:
+            return needed
+        needed |= callees
+
+
+def _calls_between_services(plan: Plan, run: Recording) -> set[tuple[str, str]]:
+    """Pairs of a caller and a callee: those that the systems declare, and those that the record shows."""
+    calls = {(caller, callee) for caller, known in run.known_of.items() for callee in known.calls}
+    if len(plan.parts) > 1:
+        events = of_kinds(run.events, CallBegan)
+        by_node = {(seen.node, seen.event.service) for seen in events if isinstance(seen.event, CallBegan)}
+        calls |= {(run.topology.service_of(node), callee) for node, callee in by_node}
+    return calls
+
+
+def overwriting_workloads(plan: Plan, run: Recording) -> list[str]:
+    """The workloads of the model `siblings` whose store settles a conflict by keeping only the last write."""
+    stores = {part.name for part in plan.parts if part.system.settings.get("conflicts") in ("lww", "hybrid")}
+    return [
+        name for name, model in run.models.items() if model == "siblings" and stores & needed_services(plan, run, name)
+    ]

@@ -1,0 +1,61 @@
+"""Turns each check that did not pass, such as that of linearizability, into a harm."""
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store.harms import Harm
+
+
+def with_checks(summary: Summary, calm: Summary | None = None) -> Summary:
+    """A summary whose harms begin with the checks that did not pass.
+
+    A check is among the usual harms if the calm run has the same result. Without a calm run, it is if the run had no
+    fault, or if the operations that show the failure came before the first.
+    """
+    impact = summary.impact
+    if impact is None:
+        return summary
+    checks = _not_passed(summary)
+    if calm:
+        calm_results = {(harm.check, harm.is_unknown) for harm in _not_passed(calm)}
+        usual = [harm for harm in checks if (harm.check, harm.is_unknown) in calm_results]
+    else:
+        usual = [harm for harm in checks if _is_before(harm, impact.disturbed_from_ms)]
+    added = [harm for harm in checks if harm not in usual]
+    impact = replace(
+        impact, harms=_checks_first(added, impact.harms), usual_harms=_checks_first(usual, impact.usual_harms)
+    )
+    return replace(summary, impact=impact)
+
+
+def _checks_first(checks: list[Harm], harms: tuple[Harm, ...]) -> tuple[Harm, ...]:
+    """These checks in place of any among the harms, and before the others. Whatever is unknown comes last."""
+    others = [harm for harm in harms if harm.kind != "check"]
+    return tuple(sorted(checks + others, key=lambda harm: harm.is_unknown))
+
+
+def _not_passed(summary: Summary) -> list[Harm]:
+    harms = []
+    for name, verdict in summary.verdicts.items():
+        if verdict.valid is not True:
+            anomaly = summary.anomalies.get(name)
+            times_ms = [step.time_ns / 1e6 for step in anomaly.steps] if anomaly else []
+            harms.append(
+                Harm(
+                    kind="check",
+                    users=(),
+                    share=None,
+                    length_ms=None,
+                    spans_ms=((min(times_ms), max(times_ms)),) if times_ms else (),
+                    cause=None,
+                    check=name,
+                    anomaly=anomaly.title if anomaly else verdict.reason or "",
+                    is_expected=summary.ok and verdict.valid is False,
+                    is_unknown=verdict.valid is not False,
+                )
+            )
+    return harms
+
+
+def _is_before(harm: Harm, fault_ms: float | None) -> bool:
+    return fault_ms is None or any(end_ms < fault_ms for _, end_ms in harm.spans_ms)

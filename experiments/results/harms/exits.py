@@ -1,0 +1,73 @@
+"""Each exit of a real server that nobody killed or stopped, whether or not `restart` or a fault excuses it.
+
+This module also finds a common reason for such exits: a loss of power has dropped files of the server's first start.
+"""
+
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.container import CLEAN_STATUSES
+from splitbrain.actors.real.events import ExitedAfterError, FirstFilesLost, ProcessExited
+from splitbrain.cluster.journal import NodeDraining, NodeStarted
+from splitbrain.cluster.processes.logs import fatal_line
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+from splitbrain.experiments.measure.recording.power_cuts import power_cut_ns
+from splitbrain.experiments.measure.recording.restarted_exits import restarted_exits
+from splitbrain.experiments.results.store.harms import NO_ROW, Exit, FirstStartLoss
+
+
+class _ExitKey(NamedTuple):
+    """What the exits that are counted together have in common."""
+
+    node: NodeId
+    is_before_run: bool
+    has_restart: bool
+    fault: str
+    row: int
+    status: int
+
+
+def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[Exit]:
+    """An `Exit` for each server, status and step that it followed. Those before the run are counted apart.
+
+    Args:
+        step_at: the `fault` and the `row` at a time in ns.
+    """
+    alike: dict[_ExitKey, list[Exit]] = {}
+    draining: set[NodeId] = set()
+    restarted = {(seen.node, seen.time_ns) for server in restarted_exits(run).values() for seen in server.exits}
+    for seen in of_kinds(run.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
+        match seen.event:
+            case NodeDraining():
+                draining.add(seen.node)
+            case NodeStarted():
+                draining.discard(seen.node)
+            case ExitedAfterError(status=status) if seen.node in draining and status in CLEAN_STATUSES:
+                pass  # a planned stop during a fault of the disk
+            case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
+                fault, row = step_at(seen.time_ns) if seen.time_ns > 0 else ("", NO_ROW)
+                ended = Exit(
+                    server=run.topology.name(seen.node),
+                    status=status,
+                    count=1,
+                    at_ms=seen.time_ns / 1e6,
+                    line=fatal_line(log),
+                    fault=fault,
+                    row=row,
+                    has_restart=(seen.node, seen.time_ns) in restarted,
+                )
+                key = _ExitKey(seen.node, ended.is_before_run, ended.has_restart, fault, row, status)
+                alike.setdefault(key, []).append(ended)
+    for key in sorted(alike, key=lambda key: key.node):
+        yield replace(alike[key][0], count=len(alike[key]))
+
+
+def first_start_losses(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[FirstStartLoss]:
+    """Each loss of the files of a first start, in the row of its loss of power. `step_at` is as for `exits_of`."""
+    for seen in of_kinds(run.events, FirstFilesLost):
+        assert isinstance(seen.event, FirstFilesLost)
+        _, row = step_at(power_cut_ns(run, seen.node, seen.time_ns))
+        yield FirstStartLoss(server=run.topology.name(seen.node), files=seen.event.files, row=row)

@@ -1,0 +1,221 @@
+"""The *impact* of a run: all its harms, measured against the same design without faults.
+
+That baseline is the design's *calm run*, which has no faults, or else the run's own time before its first fault.
+Each measured request is in one of three periods, whose harms are kept apart:
+
+- *start*: it waited for the cluster's first answer, as during the first election.
+- *usual*: it ended before the first fault, and there is no calm run. If there is one, its harms are the usual ones.
+- *disturbed*: any other. What is worse here than in the baseline is blamed on the faults.
+"""
+
+from collections.abc import Iterator, Sequence
+from itertools import product
+from typing import NamedTuple
+
+import numpy as np
+from msgspec.structs import replace
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import percentiles
+from splitbrain.experiments.results.harms.baseline import Baseline, baseline_of, first_answer_ns
+from splitbrain.experiments.results.harms.classes import classify
+from splitbrain.experiments.results.harms.evidence import Evidence, Facts, Mask
+from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
+from splitbrain.experiments.results.harms.throughput import Throughput
+from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, HarmSums, Impact, StepRow
+from splitbrain.experiments.results.store.timeline import UserGroup
+
+
+class Calm(NamedTuple):
+    """A run without faults, against which others are measured."""
+
+    evidence: Evidence
+    harms: tuple[Harm, ...]  # all that is wrong in it
+    sums: tuple[Harm, ...]  # its harms of each kind, measured as one
+
+
+class _Periods(NamedTuple):
+    """For each period, which rows of requests are in it."""
+
+    is_start: Mask
+    is_usual: Mask
+    is_disturbed: Mask
+
+
+def calm_of(run: Evidence) -> Calm:
+    impact = impact_of(run)
+    return Calm(run, (*impact.usual_harms, *impact.harms), impact.all_sums)
+
+
+def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
+    """The harms of a run, except its failed checks, which `checks.py` adds."""
+    run = _without_start_outages(run)
+    baseline = baseline_of(run, calm.evidence if calm else None)
+    impact = _harms_of_requests(run, baseline, calm)
+    impact = _with_losses(impact, run.facts, has_calm=calm is not None)
+    impact = _with_facts(impact, run, baseline, calm)
+    if not run.rows.lag_ns.any():
+        return impact
+    from splitbrain.experiments.results.harms.machine_lag import with_lateness  # lazy: only hosts on Ray lag
+
+    return with_lateness(impact, run)
+
+
+def _harms_of_requests(run: Evidence, baseline: Baseline, calm: Calm | None) -> Impact:
+    """Searches each of the three periods, and gathers their harms in one impact."""
+    periods = _periods(run, has_calm=calm is not None)
+    if calm:
+        usual = Impact(usual_harms=calm.harms, sums=HarmSums(usual=calm.sums))
+    else:
+        usual = _undisturbed_harms(run, baseline, periods.is_usual)
+    start = _undisturbed_harms(run, baseline, periods.is_start)
+    disturbed = Impact()
+    if run.facts.faults or calm:
+        from splitbrain.experiments.results.harms.periods import disturbed_harms  # lazy: only runs with faults need it
+
+        disturbed = disturbed_harms(run, baseline, periods.is_disturbed)
+    return replace(
+        disturbed,
+        usual_harms=usual.usual_harms,
+        start_harms=worst_first(_never_throughout(start.usual_harms)),
+        sums=replace(disturbed.sums, start=_never_throughout(start.sums.usual), usual=usual.sums.usual),
+        machine_late=(*start.machine_late, *usual.machine_late, *disturbed.machine_late),
+    )
+
+
+def _periods(run: Evidence, *, has_calm: bool) -> _Periods:
+    measured, due_ns = run.facts.span, run.rows.due_ns
+    is_measured = (measured.begin_ns <= due_ns) & (due_ns < measured.end_ns)
+    is_start = is_measured & _is_of_start(run)
+    is_after_start = is_measured & ~is_start
+    is_usual = np.zeros_like(is_measured) if has_calm else is_after_start & run.ended_undisturbed()
+    return _Periods(is_start, is_usual, is_disturbed=is_after_start & ~is_usual)
+
+
+def _with_losses(impact: Impact, facts: Facts, *, has_calm: bool) -> Impact:
+    """Adds the run's lost writes to the harms or to the usual harms, and sorts both, the worst first."""
+    losses = facts.losses or ()
+    harms = list(impact.harms)
+    if facts.faults or has_calm:
+        usual_losses = [loss for loss in losses if _is_usual_loss(loss, impact.usual_harms)]
+        harms += [loss for loss in losses if loss not in usual_losses]
+        # The run's own losses take the place of the calm run's.
+        usual_harms = [harm for harm in impact.usual_harms if harm.kind != "lost"] + usual_losses
+    else:
+        usual_harms = [*impact.usual_harms, *losses]
+    return replace(impact, harms=worst_first(harms), usual_harms=worst_first(usual_harms))
+
+
+def _with_facts(impact: Impact, run: Evidence, baseline: Baseline, calm: Calm | None) -> Impact:
+    """Adds what the views need beside the harms, such as the users, the rows of the table, and the usual waits."""
+    facts = run.facts
+    usual_exits = {_exit_kind(ended) for ended in calm.evidence.facts.exits} if calm else set()
+    return replace(
+        impact,
+        users=facts.users,
+        outages=facts.outages,
+        usual_waits_ms=tuple(_median_waits_ms(baseline.usual)),
+        usual_throughputs_ops_s=_throughputs_ops_s(baseline.usual) if facts.closed_loops else {},
+        rows=tuple(_step_rows(facts)) if facts.faults else (),
+        disturbed_from_ms=None if facts.disturbed_ns is None else facts.disturbed_ns / 1e6,
+        has_all_writes=facts.losses == (),
+        checks_losses=facts.checks_losses or facts.losses is not None,
+        proven_remnants=facts.proven_remnants,
+        is_against_calm=calm is not None,
+        exits=tuple(ended for ended in facts.exits if _exit_kind(ended) not in usual_exits),
+        first_start_losses=facts.first_start_losses,
+        version=VERSION,
+    )
+
+
+def _step_rows(facts: Facts) -> Iterator[StepRow]:
+    """The rows of the run's table. A row has no requests if all workloads paused while its faults were in force."""
+    workloads = {group.workload for group in facts.users}
+    for number, row in enumerate(facts.turns.rows(), 1):
+        faults = facts.turns.faults_of(number)
+        are_all_idle = all(_is_idle(facts, workload, fault.span) for workload, fault in product(workloads, faults))
+        yield replace(row, has_requests=not workloads or not are_all_idle)
+
+
+def _is_idle(facts: Facts, workload: str, span: Span) -> bool:
+    """Whether a span has a length, and lies within one of a workload's phases without requests."""
+    pauses = facts.idle_spans.get(workload, ())
+    return any(pause.begin_ns <= span.begin_ns < span.end_ns <= pause.end_ns for pause in pauses)
+
+
+def _never_throughout(harms: Sequence[Harm]) -> tuple[Harm, ...]:
+    """The harms of the start, marked so that views give their lengths: they fill the start, but not the run."""
+    return tuple(replace(harm, is_throughout=False) for harm in harms)
+
+
+def _undisturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
+    """What is wrong with some requests that no fault met, as the `usual_harms` of an impact."""
+    is_fine = classify(run).fine == run.rows.sizes
+    if is_fine[is_searched].all():
+        return Impact()
+    from splitbrain.experiments.results.harms.periods import (
+        undisturbed_harms,  # lazy: most runs without faults have no harm
+    )
+
+    return undisturbed_harms(run, baseline, is_searched)
+
+
+def _has_started_undisturbed(run: Evidence) -> bool:
+    """Whether the cluster gave its first answer before any fault or change of load."""
+    return run.facts.disturbed_ns is None or first_answer_ns(run) <= run.facts.disturbed_ns
+
+
+def _is_of_start(run: Evidence) -> Mask:
+    """Which rows of requests waited for the cluster's first answer, and for no fault."""
+    is_early = run.rows.due_ns < first_answer_ns(run)
+    has_no_wrong_answer = run.rows.stale + run.refusals() == 0  # a slow start explains no stale read and no refusal
+    met_no_fault = run.ended_undisturbed() | _has_started_undisturbed(run)
+    return np.asarray(is_early & has_no_wrong_answer & met_no_fault)
+
+
+def _without_start_outages(run: Evidence) -> Evidence:
+    """The evidence without the outages that ended by the cluster's first answer, unless a fault came before that."""
+    started_ns = first_answer_ns(run) if _has_started_undisturbed(run) else 0
+    outages = []
+    for outage in run.facts.outages:
+        _, end_ms = outage.spans_ms[-1]
+        if end_ms * 1e6 > started_ns:
+            outages.append(outage)
+    return Evidence(replace(run.facts, outages=tuple(outages)), run.rows)
+
+
+def _median_waits_ms(usual: Evidence) -> Iterator[tuple[UserGroup, float]]:
+    for index, group in enumerate(usual.facts.users):
+        answers = usual.rows.where(np.flatnonzero((usual.rows.users == index) & (usual.rows.answered > 0)))
+        if len(answers.sizes):
+            yield group, percentiles(answers.waits_ns / 1e6, answers.sizes.astype(np.int32), 50)[0]
+
+
+def _throughputs_ops_s(usual: Evidence) -> dict[str, float]:
+    """The throughput of each closed loop, by the name of its workload."""
+    throughput = Throughput(usual)
+    by_workload = {}
+    for users in usual.facts.workloads():
+        if not usual.facts.is_closed(users):
+            continue
+        rate_ops_s = throughput.overall_ops_s(users)
+        if rate_ops_s is not None:
+            workload = usual.facts.users[min(users)].workload
+            by_workload[workload] = rate_ops_s
+    return by_workload
+
+
+def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:
+    """Whether the calm run lost about as many items of the same kind."""
+    for usual in usual_harms:
+        if _loss_kind(usual) == _loss_kind(loss) and is_about_as_many(loss.count, usual.count):
+            return True
+    return False
+
+
+def _loss_kind(harm: Harm) -> tuple[str, str, bool, bool]:
+    return harm.kind, harm.item, harm.is_unknown, harm.is_overwritten
+
+
+def _exit_kind(ended: Exit) -> tuple[str, int, bool]:
+    return ended.server, ended.status, ended.is_before_run

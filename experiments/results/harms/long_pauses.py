@@ -1,0 +1,64 @@
+"""Finds the long times without answers that no single fragment shows, since several share their requests.
+
+A region can be without answers for ten seconds, while all users have failures at first, and then a short outage.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence import SLACK_NS, Evidence, UserSet
+from splitbrain.experiments.results.harms.fragment import Fragment
+from splitbrain.experiments.results.harms.spans import length_ns, union
+from splitbrain.experiments.results.harms.spared import divided
+from splitbrain.experiments.results.harms.total_outages import LONG_PAUSE_NS, Arrivals
+
+
+def long_pauses(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
+    """The *pauses* of each workload, region and function: total outages whose requests other fragments count.
+
+    The given fragments have their rows, and a pause takes the row of the one in which it began.
+    """
+    harms = [fragment for fragment in fragments if fragment.slot in ("failed", "slow")]
+    outages = [fragment for fragment in harms if fragment.is_total]
+    pauses: list[Fragment] = []
+    for users in _nameable_users(run):
+        harms_of_users = [fragment for fragment in harms if fragment.users & users]
+        if not harms_of_users:
+            continue
+        for span in Arrivals(run, run.rows.sizes, users).long_pauses(run.facts.span):
+            during = [fragment for fragment in harms_of_users if span.cut(*fragment.span)]
+            if during and not _is_stated(users, span, [*outages, *pauses]):
+                first = _fragment_at_beginning(span, during)
+                felt_ns = max(span.begin_ns + SLACK_NS, first.felt_ns)
+                pause = first._replace(users=users, spans=(span,), harmed=first.harmed[:0], felt_ns=felt_ns)
+                pauses.append(pause._replace(is_total=True))
+    return pauses
+
+
+def _nameable_users(run: Evidence) -> Iterator[UserSet]:
+    """The sets of users that have a short name: each workload, and each of its regions and functions."""
+    for users in run.facts.workloads():
+        yield from dict.fromkeys((users, *divided(run.facts, users, "region"), *divided(run.facts, users, "function")))
+
+
+def _is_stated(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool:
+    """Whether known outages cover nearly all of a pause, for each of its users.
+
+    They need not cover all of it, since fewer users always wait a little longer for their next answer than all do.
+    """
+    during = [outage for outage in outages if pause.cut(*outage.span)]
+    for group in users:
+        stated = union(outage.span for outage in during if group in outage.users)
+        covered_ns = max((pause.cut(*span) for span in stated), default=0)
+        if length_ns([pause]) - covered_ns >= LONG_PAUSE_NS:
+            return False
+    return True
+
+
+def _fragment_at_beginning(span: Span, during: Sequence[Fragment]) -> Fragment:
+    """The fragment that has most of a pause's first second; of several, the newest."""
+    beginning = Span(span.begin_ns, span.begin_ns + LONG_PAUSE_NS)
+    early = [fragment for fragment in during if 2 * beginning.cut(*fragment.span) >= LONG_PAUSE_NS]
+    if early:
+        return max(early, key=lambda fragment: fragment.felt_ns)
+    return min(during, key=lambda fragment: fragment.felt_ns)

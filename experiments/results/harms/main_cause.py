@@ -1,0 +1,46 @@
+"""The cause of a harm, from those of its requests."""
+
+from collections import Counter
+from collections.abc import Mapping
+from typing import get_args
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.store.harms import Cause, OutageKind
+
+SLOW_START = 0.2  # share of the requests; a start is named sooner than other facts, because no schedule shows it
+
+
+def main_cause(counts: Mapping[Cause, int], requests: int) -> Cause | None:
+    """The commonest cause, if at least half of the requests have any. A slow start is always named.
+
+    Causes that differ only in their servers count as one, which names all of those servers.
+
+    Args:
+        counts: for each cause, how many of the harm's requests have it.
+        requests: all of the harm's requests, with or without a cause.
+    """
+    merged: Counter[Cause] = Counter()
+    for cause, count in counts.items():
+        merged[replace(cause, servers=())] += count
+    main = None
+    if merged and 2 * merged.total() >= requests:
+        main = max(merged, key=lambda cause: merged[cause])
+    slow_start = _slow_start(merged, requests)
+    if slow_start and (main is None or main.kind in get_args(OutageKind)):  # a result states its outages anyway
+        main = slow_start
+    if main is None:
+        return None
+    servers: set[str] = set()
+    for cause in counts:
+        if replace(cause, servers=()) == main:
+            servers.update(cause.servers)
+    return replace(main, servers=tuple(sorted(servers)), has_slow_start=slow_start is not None and slow_start != main)
+
+
+def _slow_start(counts: Mapping[Cause, int], requests: int) -> Cause | None:
+    """The first cause that is a start of servers, and that enough of the requests have."""
+    for cause, count in counts.items():
+        if cause.kind == "starting" and count >= SLOW_START * requests:
+            return cause
+    return None

@@ -1,0 +1,411 @@
+"""Puts harms into words. Each phrase states figures that a query of the run's history can check.
+
+A cell of a table has one short phrase for all harms of a *topic*, such as the failed requests. That phrase has one or
+two *clauses*: for the users who were harmed longest, and for any others. Each clause is a `Harm` that sums up theirs.
+A *caption* is a still shorter form, which stands beside a small chart. `show` lists the harms one by one, with details.
+
+A harm's `slot` is its `kind`, except that refusals, which are of the kind `failed`, have the slot `refused`.
+"""
+
+from collections.abc import Collection, Sequence
+
+from splitbrain.experiments.measure.metric_titles import short_value
+from splitbrain.experiments.results.harms.joined_outages import longest_span_ms
+from splitbrain.experiments.results.harms.severity import GRAVE
+from splitbrain.experiments.results.harms.user_names import singular
+from splitbrain.experiments.results.harms.words import (
+    FEW,
+    Whom,
+    is_patchwork,
+    latency_text,
+    length_text,
+    lengths_text,
+    rate_text,
+    short_whom,
+    some,
+    spaced,
+    whom,
+)
+from splitbrain.experiments.results.store.harms import DELIVERY, LESS_THROUGHPUT, Harm, Ongoing, Topic
+from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.plurals import counted
+
+NEARLY_ALL = 0.95  # a part with this share of a time is not stated apart from the whole
+FAR_LONGER = 8  # a longest latency of so many times the median would mislead alone, so the median is stated too
+# For a harm that began in an earlier row: its noun, and the verbs for going on and for ending.
+GOES_ON: dict[Topic, tuple[str, str, str]] = {
+    "outage": ("outage", "goes on", "ends"),
+    "failed": ("failures", "go on", "end"),
+    "refused": ("refusals", "go on", "end"),
+    "stale": ("stale reads", "go on", "end"),
+    "slow": ("slowdown", "goes on", "ends"),
+}
+
+
+def has_less_throughput(harm: Harm) -> bool:
+    """Whether a harm cost a closed loop so much throughput that its phrase states the rates."""
+    return (harm.throughput_ops_s or 0) < LESS_THROUGHPUT * (harm.usual_throughput_ops_s or 0)
+
+
+class Wording:
+    """Makes the phrases for the harms of one run in one cell."""
+
+    def __init__(self, everyone: Collection[UserGroup], *, is_usual: bool = False, has_one_row: bool = True) -> None:
+        """
+        Args:
+            everyone: all users of the run, from whom a phrase tells the harmed ones.
+            is_usual: the cell states what is wrong without faults, so `throughout` already means to the end.
+            has_one_row: the cell covers one step. With several, `throughout` would not say of which step.
+        """
+        self._everyone = everyone
+        self._is_without_faults = is_usual
+        self._covers_several_steps = not has_one_row and not is_usual
+
+    def outages(self, clauses: Sequence[Harm]) -> str:
+        """The phrase for the time without answers: `no answers in eu for 10 s, and for everyone for 1.6 s`."""
+        first, *others = clauses
+        first_receivers = self._whom(first).as_receivers
+        text = spaced("no answers", first_receivers, self._outage_time(first))
+        for other in others:
+            receivers = self._whom(other).as_receivers
+            if receivers == first_receivers:
+                # Clients have the same name with and without their deliveries, so only the added users are named.
+                added_users = set(other.users) - set(first.users)
+                receivers = whom(added_users, self._everyone).as_receivers
+            text += f", and {receivers or 'for everyone'} {self._outage_time(other)}"
+        return text
+
+    def summed(self, clauses: Sequence[Harm], harms: Sequence[Harm]) -> str:
+        """The phrase for all harms of one kind, which the clauses sum up.
+
+        Examples: `64% fail throughout (1,132 failed)`, `all slow in ap for 6 s, up to 360 ms`.
+        """
+        first, *others = clauses
+        text = self._clause(first)
+        for other in others:
+            text += f", and {self._later_clause(other)}"
+
+        total = sum(harm.count for harm in harms)
+        states_total = _is_stated_as_count(first) and first.count == total
+        if first.slot == "failed" and not states_total:
+            text += f" ({failed_text(harms)})"
+        elif first.slot == "refused":
+            if not states_total:
+                text += f" ({total:,})"
+            reasons = list(dict.fromkeys(harm.refusal for harm in harms))
+            text += f": {some(reasons)}"
+        elif first.slot == "slow" and not all(has_less_throughput(clause) for clause in clauses):
+            text += f", {_summed_latencies_text(clauses, harms)}"
+        return text
+
+    def single(self, harm: Harm) -> str:
+        """The phrase for one harm, with its details.
+
+        Examples: `no answers in eu for 10 s (210 failed; 20 slow)`, `98% of reads stale throughout`, `24 writes lost`.
+        """
+        if harm.kind in GRAVE:
+            return _grave_text(harm)
+        if harm.is_unknown:
+            return f"too few {self._whom(harm).requests or 'requests'} to tell"
+        when = self._time_without_length(harm) or lengths_text(harm)
+        if harm.is_total and harm.slot != "refused":
+            return self._single_outage(harm, when)
+
+        if has_less_throughput(harm):
+            text = self._throughput_clause(harm, when)
+            if harm.kind == "failed":
+                text += f" ({harm.count:,} {harm.slot})"
+        else:
+            text = self._requests_clause(harm, when)
+            if harm.kind == "slow":
+                text += f": {_latencies_text(harm)}"
+            elif harm.kind == "failed" and not _is_stated_as_count(harm):
+                text += f" ({harm.count:,})"
+        if harm.slot == "refused":
+            text += f": {harm.refusal}"
+        return text
+
+    def caption(self, topic: Topic, harm: Harm) -> str:
+        """The shortest form of a topic's phrase: `eu down 10 s`, `8% fail 9.9 s`, `98% stale`, `slow 180 ms`."""
+        if harm.is_unknown:
+            return "too few to tell"
+        who = self._caption_users(harm)
+        length = length_text(harm.length_ms or 0)
+        if topic == "outage":
+            text = spaced(who, "down", length)
+        elif topic == "slow" and has_less_throughput(harm):
+            text = spaced(who, rate_text(harm.throughput_ops_s), "for", length)
+        elif _is_stated_as_count(harm):
+            text = f"{harm.count:,} {topic}"
+        elif topic == "slow":
+            text = f"slow {_typical_latency_text(harm)}"
+        elif topic == "stale":
+            text = spaced(who, _share_text(harm), "stale")
+        else:
+            text = spaced(who, _share_text(harm), _verb(harm), length)
+        if harm.lasts_to_end:
+            text += " to the end"
+        return text
+
+    def ongoing(self, harms: Sequence[Ongoing]) -> str:
+        """The phrase for the harms that began in earlier rows and reach into this one.
+
+        Examples: `earlier outage in eu goes on for 2 s, slowdown for 12 s`, `earlier slowdown ends after 1 s`.
+        """
+        topic_order = list(GOES_ON)
+        are_all_over = all(harm.is_over for harm in harms)
+        most_prolonged = max(harms, key=lambda harm: harm.prolonged_ms, default=None)
+        clauses: list[str] = []
+        for harm in sorted(harms, key=lambda harm: topic_order.index(harm.topic)):
+            noun, goes_on, ends = GOES_ON[harm.topic]
+            clause = spaced(noun, self._ongoing_users(harm))
+            if not clauses:  # the later clauses share the verb of the first
+                clause += f" {ends if are_all_over else goes_on}"
+            preposition = "after" if are_all_over else "for"
+            clause += f" {preposition} {length_text(harm.length_ms)}"
+            if harm.is_milder:
+                clause += " (milder)"
+            if harm.prolonged_ms and harm is most_prolonged:
+                clause += f", {_prolonged_text(harm)}"
+            clauses.append(clause)
+        return f"earlier {', '.join(clauses)}"
+
+    # Who was harmed.
+
+    def _whom(self, harm: Harm) -> Whom:
+        """A harm's users in words."""
+        if harm.kind != "stale":
+            return whom(harm.users, self._everyone)
+        workloads, where = whom(harm.users, self._readers(harm), noun="")
+        return Whom(f"reads of {workloads}" if workloads else "reads", where)
+
+    def _caption_users(self, harm: Harm) -> str:
+        """A harm's users in the fewest words: `eu writes`."""
+        if harm.kind == "stale":  # `stale` already says that they are reads
+            return short_whom(harm.users, self._readers(harm), noun="")
+        return short_whom(harm.users, self._everyone)
+
+    def _readers(self, stale: Harm) -> list[UserGroup]:
+        """All who call the functions of some stale reads. Only reads can be stale, so no others need excluding."""
+        read_functions = {group.function for group in stale.users}
+        return [group for group in self._everyone if group.function in read_functions]
+
+    def _ongoing_users(self, harm: Ongoing) -> str:
+        """The users of an outage that goes on: `of writes in eu`.
+
+        Other harms leave that to the earlier row, but a bare `outage` would be read as everyone's.
+        """
+        if harm.topic != "outage":
+            return ""
+        if is_patchwork(harm.users, self._everyone):
+            return "of some users"
+        return whom(harm.users, self._everyone).after_noun
+
+    # How they were harmed.
+
+    def _single_outage(self, harm: Harm, when: str) -> str:
+        """One time without answers, with its requests: `no answers in eu for 10 s (210 failed; 20 slow)`."""
+        counts = f"{harm.count:,} {harm.slot}"
+        if harm.waited:
+            counts += f"; {harm.waited:,} slow"
+        return spaced("no answers", self._whom(harm).as_receivers, when, f"({counts})")
+
+    def _clause(self, harm: Harm) -> str:
+        """One clause of a summed phrase, on the throughput or on the requests."""
+        if _is_about_throughput(harm):
+            return self._throughput_clause(harm, self._time(harm))
+        return self._requests_clause(harm, self._time(harm))
+
+    def _later_clause(self, harm: Harm) -> str:
+        """A clause after the first. It only counts the requests if they are few, or if their users' name is long."""
+        if _is_about_throughput(harm):
+            return self._clause(harm)
+        if harm.count < FEW:
+            return counted(harm.count, "other request")
+        if is_patchwork(harm.users, self._everyone):
+            return f"{counted(harm.count, 'other')} {self._time(harm)}"
+        return self._clause(harm)
+
+    def _throughput_clause(self, harm: Harm, when: str) -> str:
+        """The throughput beside the usual one: `38/s instead of 96/s in eu for 6 s`."""
+        rates = f"{rate_text(harm.throughput_ops_s)} instead of {rate_text(harm.usual_throughput_ops_s)}"
+        return spaced(rates, self._whom(harm).after_noun, when)
+
+    def _requests_clause(self, harm: Harm, when: str) -> str:
+        """The harmed requests: `23% of writes in eu fail for 9 s`, `all slow in ap throughout`, `2 reads stale`."""
+        requests, where = self._whom(harm)
+        if harm.count == 1:
+            subject = f"1 {singular(requests or 'requests')}"
+        elif _is_stated_as_count(harm):
+            subject = f"{harm.count:,} {requests or 'requests'}"
+        elif requests and harm.share != 1:
+            subject = f"{_share_text(harm)} of {requests}"
+        else:
+            subject = spaced(_share_text(harm), requests)
+        verb = _verb(harm)
+        text = spaced(subject, where, verb) if harm.kind == "failed" else spaced(subject, verb, where)
+        if harm.count < FEW:
+            return text
+        return f"{text} {when}"
+
+    # When they were harmed.
+
+    def _time_without_length(self, harm: Harm) -> str:
+        """The words that can replace a harm's length; empty if the phrase must state it. The first case holds.
+
+        the harm                           the cell           the words
+        lasts throughout                   is without faults  `throughout`
+        is a time without answers          any                none, since its length is its main figure
+        lasts to the end, in one span      any                `to the end`
+        lasts to the end, in several       any                none
+        lasts throughout its step's fault  covers one step    `throughout`
+        any other                          any                none
+        """
+        if harm.is_throughout and self._is_without_faults:
+            return "throughout"
+        if harm.is_total:
+            return ""
+        if harm.lasts_to_end:
+            return "to the end" if len(harm.spans_ms) == 1 else ""
+        if harm.is_throughout and not self._covers_several_steps:
+            return "throughout"
+        return ""
+
+    def _time(self, harm: Harm) -> str:
+        """When a harm was: `throughout`, `for 4.8 s in all`. One after the heal always has its length."""
+        if self._came_after_heal(harm):
+            return _duration_text(harm, "after the heal")
+        return self._time_without_length(harm) or _duration_text(harm)
+
+    def _came_after_heal(self, harm: Harm) -> bool:
+        """Whether a harm came after what the cell calls `the heal`: that of its one step, or of all its steps."""
+        if self._covers_several_steps:
+            return harm.is_after_heal  # no fault of any step was active any more
+        return harm.follows_heal  # the faults of its own step were healed, whatever others remained
+
+    def _outage_time(self, harm: Harm) -> str:
+        """When an outage was, with its longest span if answers came in between: `for 5 s in all, longest 2 s`."""
+        longest_ms = longest_span_ms(harm.spans_ms)
+        if longest_ms >= NEARLY_ALL * (harm.length_ms or 0):
+            return self._time(harm)
+        return f"{self._time(harm)}, longest {length_text(longest_ms)}"
+
+
+def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = False) -> str:
+    """The phrase for a single harm."""
+    return Wording(everyone, is_usual=is_usual).single(harm)
+
+
+def failed_text(harms: Sequence[Harm]) -> str:
+    """The count of failures: `74 failed`, or `74 failed: 48 requests, 26 deliveries`.
+
+    Deliveries of messages to a consumer are counted apart, since no client saw them fail.
+    """
+    total = sum(harm.count for harm in harms)
+    deliveries = failed_deliveries(harms)
+    if deliveries in (0, total):
+        return f"{total:,} failed"
+    noun = "delivery" if deliveries == 1 else "deliveries"
+    return f"{total:,} failed: {counted(total - deliveries, 'request')}, {deliveries:,} {noun}"
+
+
+def failed_deliveries(harms: Sequence[Harm]) -> int:
+    """How many of these failures are deliveries of messages, and not requests of clients."""
+    return sum(harm.count for harm in harms if _is_of_deliveries(harm))
+
+
+def _is_of_deliveries(harm: Harm) -> bool:
+    return all(group.function == DELIVERY for group in harm.users)
+
+
+def _duration_text(harm: Harm, when: str = "") -> str:
+    """`for 2.2 s`, or with several spans and all additions `for 4.8 s in all after the heal, to the end`."""
+    in_all = "in all" if len(harm.spans_ms) > 1 else ""
+    text = spaced("for", length_text(harm.length_ms or 0), in_all, when)
+    return f"{text}, to the end" if harm.lasts_to_end else text
+
+
+def _prolonged_text(harm: Ongoing) -> str:
+    """How much of an earlier harm went on under this row's fault alone, after its own fault was healed."""
+    if harm.prolonged_ms >= NEARLY_ALL * harm.length_ms:
+        return "now under this fault"
+    return f"{length_text(harm.prolonged_ms)} of it with the earlier fault healed"
+
+
+def _grave_text(harm: Harm) -> str:
+    """The phrase for a failed check, or for doubled or lost items: `2 messages doubled`."""
+    if harm.kind == "check":
+        return _check_text(harm)
+    if harm.kind == "doubled":
+        return f"{counted(harm.count, harm.item)} doubled"
+    return _loss_text(harm)
+
+
+def _check_text(harm: Harm) -> str:
+    if harm.is_unknown:
+        return f"check {harm.check} is unknown"
+    if harm.is_expected:
+        return f"check {harm.check} fails, as expected"
+    return f"check {harm.check} fails"
+
+
+def _loss_text(harm: Harm) -> str:
+    items = counted(harm.count, harm.item)
+    if harm.is_unknown:
+        return f"{items} may be lost" if harm.count else f"unknown if {harm.item}s are lost"
+    if harm.lacking:
+        return f"{items} missing on {some(harm.lacking)}"
+    if harm.is_lower_bound:
+        items = f"at least {items}"
+    return f"{items} overwritten concurrently" if harm.is_overwritten else f"{items} lost"
+
+
+def _is_stated_as_count(harm: Harm) -> bool:
+    """Whether a phrase gives the number of harmed requests instead of their share.
+
+    In a closed loop, the share is one of the clients' time, and would be misread as a share of their requests.
+    """
+    is_closed_loop = harm.throughput_ops_s is not None
+    return harm.count < FEW or is_closed_loop
+
+
+def _is_about_throughput(harm: Harm) -> bool:
+    return harm.kind == "slow" and has_less_throughput(harm)
+
+
+def _share_text(harm: Harm) -> str:
+    """The share of the harmed requests: `23%`, or `all`."""
+    return "all" if harm.share == 1 else short_value("availability", harm.share or 0)
+
+
+def _verb(harm: Harm) -> str:
+    """What the requests do or are: `fail`, `fails`, `refused`, `stale` or `slow`."""
+    if harm.slot != "failed":
+        return harm.slot
+    return "fails" if harm.count == 1 else "fail"
+
+
+def _typical_latency_text(harm: Harm) -> str:
+    """The mean latency of a harm's requests, or the median for runs of earlier releases, which stored no mean."""
+    return latency_text(harm.mean_wait_ms or harm.wait_ms or 0)
+
+
+def _latencies_text(harm: Harm) -> str:
+    """The latencies of a single harm: `mean 180 ms, at most 360 ms`."""
+    typical = _typical_latency_text(harm)
+    longest = latency_text(harm.longest_wait_ms or 0)
+    if typical == longest:
+        return longest
+    if harm.mean_wait_ms:
+        return f"mean {typical}, at most {longest}"
+    return f"{typical}, at most {longest}"
+
+
+def _summed_latencies_text(clauses: Sequence[Harm], harms: Sequence[Harm]) -> str:
+    """The latencies of all slow harms of a cell: `up to 360 ms`, or `median 40 ms, up to 2 s`."""
+    first = clauses[0]
+    longest_ms = max(harm.longest_wait_ms or 0 for harm in (*clauses, *harms))
+    up_to = f"up to {latency_text(longest_ms)}"
+    if first.wait_ms and not _is_stated_as_count(first) and longest_ms >= FAR_LONGER * first.wait_ms:
+        return f"median {latency_text(first.wait_ms)}, {up_to}"
+    return up_to

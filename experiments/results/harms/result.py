@@ -1,0 +1,367 @@
+"""The harms of a design over all its seeds, in the part of its runs that one cell of a table covers.
+
+A *design* is a column of the table, and is run once with each seed. A `Seed` holds what the cell covers of one run, and
+a `Result` holds the `Seed` of every run. A *topic* is what one phrase of the cell is about, such as the failed requests
+or the time without answers, and a `Shown` holds the harms of one topic in one run. Failed checks, and lost or doubled
+writes, are *grave*: they are worse than any harm to requests, and have no time at which they began.
+
+The functions below `Result` each select one part of the runs. *Usual* harms are those that are there without any fault,
+and *added* harms are the others. `outages` are what the cluster lacked, such as a leader.
+
+  function         harms to requests              grave harms      outages                  servers that ended
+  at_the_start     before the first answer        none             none                     none
+  before_faults    usual                          none             only in faultless runs   not under a fault
+  under_step       added, begun in that step      none             of that step             in that step
+  without_step     added, but in no step          none             of no step               in no step
+  under_all_steps  added                          none             all                      under a fault
+  whole            added                          added            all                      under a fault
+  at_the_end       none                           usual and added  none                     none
+  without_faults   usual and added                usual and added  all                      all
+
+So `before_faults` is one part of any run, while `without_faults` is for the runs of a scenario that has no faults.
+"""
+
+from collections.abc import Hashable, Iterable, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Literal, TypeAlias
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.harms.phrases import Wording
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.seed import Seed, Shown, topics_of
+from splitbrain.experiments.results.harms.severity import GRAVE, is_grave, severity
+from splitbrain.experiments.results.store.harms import NO_ROW, Exit, Harm, Impact, Kind, Outage, Topic
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.results.harms.matching import Match, RunRow
+
+Aspect: TypeAlias = Kind | Literal["outage"]
+
+# The order of the phrases in a cell.
+ORDER: tuple[Topic, ...] = ("check", "lost", "doubled", "failed", "outage", "refused", "stale", "slow")
+IN_OUTAGES = 0.75  # if this share of a cell's failures is in its time without answers, one phrase states both
+
+
+@dataclass(frozen=True)
+class Result:
+    """What happened to one design under one failure, or without any. It has at least one seed."""
+
+    seeds: tuple[Seed, ...]
+    is_usual: bool = False  # it covers a time without faults
+    lacks_step: bool = False  # the row is of a step that only other designs have
+
+    @property
+    def runs(self) -> list[Run]:
+        return [seed.run for seed in self.seeds]
+
+    @cached_property
+    def typical(self) -> Seed:
+        """The run with the median severity. Of the two middle runs of an even number, it is the worse."""
+        ranked = sorted(self.seeds, key=lambda seed: (seed.severity, seed.outage_ms, len(seed.rows)))
+        return ranked[len(ranked) // 2]
+
+    @cached_property
+    def shown(self) -> list[Shown]:
+        """An entry for each topic that any run has, in the order of the cell's phrases. Unknown harms come last."""
+        runs_by_topic: dict[Hashable, list[Shown]] = {}
+        for seed in self.seeds:
+            for topic_key, shown in topics_of(seed).items():
+                runs_by_topic.setdefault(topic_key, []).append(shown)
+        representatives = []
+        for in_runs in runs_by_topic.values():
+            representative = self._representative(in_runs)
+            if len(in_runs) < len(self.seeds):  # otherwise `runs` stays 0: see `is_in_every_run`
+                representative = representative._replace(runs=len(in_runs))
+            representatives.append(representative)
+        return sorted(representatives, key=lambda shown: (shown.harm.is_unknown, ORDER.index(shown.topic)))
+
+    def _representative(self, in_runs: Sequence[Shown]) -> Shown:
+        """Chooses the run whose figures the cell states for a topic. `in_runs` has the topic in each run that has it.
+
+        1. For a time without answers that only some runs have, it is the run with the median length.
+        2. For any other topic of requests, it is the typical run, if that has the topic.
+        3. Otherwise, and so for every grave topic, it is the run with the median count.
+        """
+        topic = in_runs[0].topic
+        middle = len(in_runs) // 2
+        if topic == "outage" and len(in_runs) < len(self.seeds):
+            # The typical run may show a part of its outage as slowness, so the median length is the better figure.
+            return sorted(in_runs, key=lambda shown: shown.harm.length_ms or 0)[middle]
+        if topic not in GRAVE:
+            for shown in in_runs:
+                if shown.seed is self.typical:
+                    return shown
+        return sorted(in_runs, key=lambda shown: shown.total)[middle]
+
+    @staticmethod
+    def is_in_every_run(shown: Shown) -> bool:
+        """Whether all runs have one of the cell's topics. `Shown.runs` is then 0, and otherwise their number."""
+        return shown.runs == 0
+
+    @cached_property
+    def absorbed_failures(self) -> Shown | None:
+        """The cell's failures, if most of them are in its time without answers, whose phrase then counts them.
+
+        Absorbed:      `no answers for 2 s (74 failed)`
+        Not absorbed:  `8% fail for 9 s (74 failed); no answers for 2 s`
+        """
+        outage = self.on("outage")
+        failures = self.on("failed")
+        if outage is None or failures is None:
+            return None
+        # An outage of only some runs must not count the failures of other runs.
+        are_in_as_many_runs = outage.runs == failures.runs
+        are_from_one_run = outage.seed is failures.seed
+        may_count_failures = self.is_in_every_run(outage) or are_in_as_many_runs or are_from_one_run
+        if not may_count_failures:
+            return None
+        outage_users = {group for clause in outage.clauses for group in clause.users}
+        failed_in_outage = 0
+        for harm in failures.harms:
+            if harm.is_total and outage_users.issuperset(harm.users):
+                failed_in_outage += harm.count
+        return failures if failed_in_outage >= IN_OUTAGES * failures.total else None
+
+    @property
+    def with_own_phrase(self) -> list[Shown]:
+        """The cell's topics in order, without the failures if the time without answers absorbs them."""
+        topics = list(self.shown)
+        if self.absorbed_failures:
+            topics.remove(self.absorbed_failures)
+        return topics
+
+    def on(self, topic: Topic) -> Shown | None:
+        """What the cell states on a topic; None if no run has it, or if the runs can't tell."""
+        for shown in self.shown:
+            if shown.topic == topic and not shown.harm.is_unknown:
+                return shown
+        return None
+
+    @property
+    def worst_first(self) -> list[Shown]:
+        """The cell's topics without the unknown ones: first the grave ones, then the others by falling severity."""
+        known = (shown for shown in self.shown if not shown.harm.is_unknown)
+        return sorted(known, key=lambda shown: (not is_grave(shown.harm), -severity(shown.harm)))
+
+    @property
+    def is_broken(self) -> bool:
+        """Whether some users of the typical run fail or are slow throughout, or until the run ends."""
+        return any(harm.is_throughout or harm.lasts_to_end for harm in self.typical.of_kinds("failed", "slow"))
+
+    @property
+    def exits(self) -> tuple[Exit, ...]:
+        """The servers that ended by themselves in the typical run, or else in the first run that has any."""
+        for seed in (self.typical, *self.seeds):
+            if seed.exits:
+                return seed.exits
+        return ()
+
+    @property
+    def is_untested(self) -> bool:
+        """Whether some run did not test some step."""
+        return any(seed.untested for seed in self.seeds)
+
+    @property
+    def shows_nothing(self) -> bool:
+        """Whether the design lacks the row's step, or has no harm under a step that was not tested.
+
+        A chart of such a result would look as if the design had survived the fault.
+        """
+        return self.lacks_step or (self.is_untested and not self.shown)
+
+    @property
+    def gravity(self) -> tuple[float, ...]:
+        """A key by which worse results sort later."""
+        # A write that only some servers lack is not lost, so it does not count as grave here.
+        grave_count = sum(is_grave(shown.harm) and not shown.harm.lacking for shown in self.shown)
+        topic_count = len(self.shown)
+        if self.exits:
+            topic_count += 1
+        return grave_count, self.typical.severity, topic_count, self.typical.outage_ms, self.is_untested
+
+    @property
+    def outages(self) -> list[Outage]:
+        """The cluster's outages that the cell states, such as a time without a leader, in the typical run.
+
+        These are the longest one, and those that caused a shown harm. All outages with one cause are joined.
+        """
+        causes = [shown.harm.cause for shown in self.shown]
+        if longest := self.typical.outage:
+            causes.append(longest.cause)
+        joined_outages = []
+        for cause in dict.fromkeys(causes):
+            with_cause = [outage for outage in self.typical.outages if outage.cause == cause]
+            if with_cause:
+                joined_outages.append(_joined(with_cause))
+        return joined_outages
+
+    def wording(self, seed: Seed) -> Wording:
+        """What puts the harms of one of its runs into words."""
+        return Wording(seed.impact.users, is_usual=self.is_usual, has_one_row=len(seed.rows) < 2)
+
+    def in_runs(self, count: int) -> str:
+        """The suffix ` in 2 of 5 runs`; empty if the count is none or all of the runs."""
+        return f" in {count} of {len(self.seeds)} runs" if 0 < count < len(self.seeds) else ""
+
+
+def _joined(outages: Sequence[Outage]) -> Outage:
+    """One outage with the spans and the total length of several, which are in order of time."""
+    joined = outages[0]
+    for later in outages[1:]:
+        joined = replace(
+            later,
+            spans_ms=joined.spans_ms + later.spans_ms,
+            length_ms=joined.length_ms + later.length_ms,
+            is_failover=False,
+            is_of_some_keys=joined.is_of_some_keys or later.is_of_some_keys,
+        )
+    return joined
+
+
+def whole(runs: Sequence[Run]) -> Result:
+    """All harms that the faults of some runs added, in whichever step."""
+    return Result(tuple(_under_faults(run) for run in runs))
+
+
+def under_all_steps(runs: Sequence[Run]) -> Result:
+    """The harms to requests that the faults added: `whole` without the grave harms."""
+    seeds = [seed._replace(harms=_without_grave(seed.harms)) for seed in whole(runs).seeds]
+    return Result(tuple(seeds))
+
+
+def periods_of(runs: Sequence[Run]) -> list[Result]:
+    """All harms to requests in three results: at the start, before the faults, and under them.
+
+    Unlike the rows of a table, these don't depend on how a schedule is written as steps.
+    """
+    return [at_the_start(runs), before_faults(runs), under_all_steps(runs)]
+
+
+def in_row(run: Run, row: int) -> Seed:
+    """What began in one row of a run's table. Grave harms are left out, since they have no beginning.
+
+    `row` counts from 1. NO_ROW selects what follows no step.
+    """
+    impact = _impact(run)
+    first_fault_ms = impact.disturbed_from_ms or 0
+    outages = [outage for outage in impact.outages if outage.row == row and _end_ms(outage) > first_fault_ms]
+    seed = Seed(
+        run,
+        harms=_without_grave(harm for harm in impact.harms if harm.row == row),
+        sums=tuple(harm for harm in impact.sums.by_row if harm.row == row),
+        outages=tuple(outages),
+        exits=tuple(server_exit for server_exit in impact.exits if server_exit.row == row),
+        ongoing=tuple(ongoing for ongoing in impact.ongoing if ongoing.row == row),
+        as_usual=sum(usual.count for usual in impact.as_usual if usual.row == row),
+    )
+    if row == NO_ROW:
+        return seed
+    late_times = tuple(late_time for late_time in impact.machine_late if late_time.row == row)
+    return seed._replace(rows=(row,), machine_late=late_times)
+
+
+def without_step(runs: Sequence[Run]) -> Result:
+    """A design's harms that follow no step, which only a comparison with a run without faults can find."""
+    return Result(tuple(in_row(run, NO_ROW) for run in runs))
+
+
+def under_step(match: "Match", designs: Sequence[Sequence[Run]]) -> list[Result]:
+    """The result of each design under one step. `match` numbers the runs of all designs consecutively."""
+    results = []
+    first_index = 0
+    for runs in designs:
+        run_rows = [match.get(first_index + offset) for offset in range(len(runs))]
+        seeds = [_seed_of_step(run, run_row) for run, run_row in zip(runs, run_rows, strict=True)]
+        results.append(Result(tuple(seeds), lacks_step=not any(run_rows)))
+        first_index += len(runs)
+    return results
+
+
+def _seed_of_step(run: Run, run_row: "RunRow | None") -> Seed:
+    """What a step did in one run. `run_row` is None if the run's schedule has no such step."""
+    if run_row is None:
+        return Seed(run, harms=())
+    untested = tuple(run_row.untested)
+    if run_row.number == NO_ROW:  # the step was never injected
+        return Seed(run, harms=(), untested=untested)
+    return in_row(run, run_row.number)._replace(untested=untested)
+
+
+def at_the_start(runs: Sequence[Run]) -> Result:
+    """What failed after the warm-up, but before the cluster's first answer."""
+    seeds = []
+    for run in runs:
+        impact = _impact(run)
+        seeds.append(Seed(run, harms=impact.start_harms, sums=impact.sums.start))
+    return Result(tuple(seeds))
+
+
+def at_the_end(runs: Sequence[Run]) -> Result:
+    """The grave harms of some runs, whether or not a fault caused them."""
+    seeds = []
+    for run in runs:
+        impact = _impact(run)
+        grave_harms = tuple(harm for harm in impact.harms + impact.usual_harms if harm.kind in GRAVE)
+        seeds.append(Seed(run, harms=grave_harms))
+    return Result(tuple(seeds))
+
+
+def before_faults(runs: Sequence[Run]) -> Result:
+    """What was wrong before the first fault, without the grave harms."""
+    seeds = []
+    for run in runs:
+        impact = _impact(run)
+        has_faults = impact.disturbed_from_ms is not None
+        seed = Seed(
+            run,
+            harms=_without_grave(impact.usual_harms),
+            sums=impact.sums.usual,
+            outages=() if has_faults else impact.outages,
+            exits=tuple(server_exit for server_exit in impact.exits if not server_exit.fault),
+            machine_late=tuple(late_time for late_time in impact.machine_late if late_time.row == NO_ROW),
+        )
+        seeds.append(seed)
+    return Result(tuple(seeds), is_usual=True)
+
+
+def without_faults(runs: Sequence[Run]) -> Result:
+    """All that is wrong in the runs of a scenario that has no faults."""
+    seeds = []
+    for seed in whole(runs).seeds:
+        impact = seed.impact
+        seeds.append(seed._replace(harms=impact.usual_harms + impact.harms, sums=impact.all_sums, exits=impact.exits))
+    return Result(tuple(seeds), is_usual=True)
+
+
+def _under_faults(run: Run) -> Seed:
+    """What the faults of one run added, in all its rows together."""
+    _, summary = run
+    impact = _impact(run)
+    return Seed(
+        run,
+        harms=impact.harms,
+        sums=impact.sums.whole,
+        outages=impact.outages,
+        exits=tuple(server_exit for server_exit in impact.exits if server_exit.fault),
+        as_usual=sum(usual.count for usual in impact.as_usual if usual.fault or not impact.rows),
+        untested=tuple(summary.untested_steps),
+        rows=tuple(range(1, len(impact.rows) + 1)),
+        machine_late=impact.machine_late,
+    )
+
+
+def _impact(run: Run) -> Impact:
+    """All that a run's summary says about its users; empty if its harms were not measured."""
+    _, summary = run
+    return summary.impact or Impact()
+
+
+def _end_ms(outage: Outage) -> float:
+    _, end_ms = outage.spans_ms[-1]
+    return end_ms
+
+
+def _without_grave(harms: Iterable[Harm]) -> tuple[Harm, ...]:
+    return tuple(harm for harm in harms if harm.kind not in GRAVE)

@@ -1,0 +1,33 @@
+"""Arithmetic on sets of spans."""
+
+from collections.abc import Iterable
+
+from splitbrain.experiments.measure.recording.span import Span
+
+
+def length_ns(spans: Iterable[Span]) -> int:
+    return sum(end_ns - begin_ns for begin_ns, end_ns in spans)
+
+
+def clipped(span: Span, within: Span) -> Span:
+    """The part of a span within another. It ends before it begins if the two are apart."""
+    return Span(max(span.begin_ns, within.begin_ns), min(span.end_ns, within.end_ns))
+
+
+def union(spans: Iterable[Span]) -> list[Span]:
+    """The time that some spans cover, in order."""
+    joined: list[Span] = []
+    for span in sorted(span for span in spans if span.begin_ns <= span.end_ns):
+        if joined and span.begin_ns <= joined[-1].end_ns:
+            joined[-1] = Span(joined[-1].begin_ns, max(joined[-1].end_ns, span.end_ns))
+        else:
+            joined.append(span)
+    return joined
+
+
+def without(span: Span, others: Iterable[Span]) -> list[Span]:
+    """The parts of a span that no other covers, in order."""
+    begin_ns, end_ns = span
+    covered = union(other for other in others if other.begin_ns < end_ns and begin_ns < other.end_ns)
+    edges_ns = [begin_ns, *(at_ns for other in covered for at_ns in other), end_ns]
+    return [part for part in map(Span, edges_ns[::2], edges_ns[1::2]) if part.begin_ns < part.end_ns]

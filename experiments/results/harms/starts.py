@@ -1,0 +1,68 @@
+"""When restarted servers were still starting: they ran, but took no clients yet."""
+
+from collections.abc import Iterator
+
+from splitbrain.actors.events.members import StartProlonged
+from splitbrain.actors.history import Operation
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.events import Answering, ProcessExited, ProcessRestarted
+from splitbrain.cluster.journal import NodeStarted, NodeStopped
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.recording.span import Span
+
+_WAITS = ("start_delay_ns", "gossip_settle_ns")  # the settings of Dynamo
+
+
+def starts_of(plan: Plan, run: Recording) -> Iterator[tuple[NodeId, Span]]:
+    """A model starts for as long as its settings and its events say, and a real server until it answers its probe."""
+    lengths_ns = _planned_lengths_ns(plan, run)
+    lengths_ns |= {observed.node: run.end_ns for observed in of_kinds(run.events, Answering)}
+    if not lengths_ns:
+        return
+    starts: dict[NodeId, Span] = {}
+    kinds = NodeStarted, ProcessRestarted, StartProlonged, Answering, NodeStopped, ProcessExited
+    for observed in of_kinds(run.events, *kinds):
+        now_ns, node = observed.time_ns, observed.node
+        match observed.event:
+            case NodeStarted(incarnation=0):
+                pass
+            case NodeStarted() | ProcessRestarted() if node in lengths_ns:
+                starts[node] = Span(now_ns, now_ns + lengths_ns[node])
+            case StartProlonged(by_ns=by_ns) if node in starts:
+                starts[node] = Span(starts[node].begin_ns, starts[node].end_ns + by_ns)
+            case _ if node in starts:
+                begin_ns, end_ns = starts.pop(node)
+                yield node, Span(begin_ns, min(end_ns, now_ns))
+    yield from starts.items()
+
+
+def _planned_lengths_ns(plan: Plan, run: Recording) -> dict[NodeId, int]:
+    """How long each server of a store with quorums takes to start, by its settings."""
+    lengths_ns: dict[NodeId, int] = {}
+    for part in plan.parts:
+        known = run.known_of.get(part.name)
+        if known and known.quorums:
+            length_ns = sum(part.system.settings.get(wait) or 0 for wait in _WAITS)
+            lengths_ns |= dict.fromkeys(run.topology.services[part.name], length_ns)
+    return lengths_ns
+
+
+def failed_at_starts(plan: Plan, run: Recording) -> Iterator[tuple[Operation, NodeId, int]]:
+    """Each operation that failed at a starting server, with that server and how long it overlapped the start."""
+    starts: dict[NodeId, list[Span]] = {}
+    for server, span in starts_of(plan, run):
+        if span.begin_ns < span.end_ns:
+            starts.setdefault(server, []).append(span)
+    if not starts:
+        return
+    if isinstance(run.history, LongHistory):
+        failed = (operation for _, operation in run.history.placed("outcome != 'ok'"))
+    else:
+        failed = (operation for operation in run.history if operation.outcome != "ok")
+    for operation in failed:
+        if operation.server in starts:
+            end_ns = operation.ended_ns or run.end_ns
+            if held_ns := sum(span.cut(operation.invoke_ns, end_ns) for span in starts[operation.server]):
+                yield operation, operation.server, held_ns

@@ -1,0 +1,395 @@
+"""Chooses what a cell of the table of harms says, and in which order. `phrases.py` has the words.
+
+A cell is a list of *statements*: the problems of its runs, its harms, their causes, and what goes on from earlier rows.
+A *topic* is what one phrase is about, such as the failed requests, and a `Shown` holds its harms in one run. A
+*caption* is the short form of a statement, which stands beside a small chart of the cell.
+
+The topic `outage` is a time in which some users got no answers. An `Outage` is another thing: a time in which the
+cluster lacked something, such as a leader.
+"""
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from typing import Literal, NamedTuple
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.harms import cause_words, words
+from splitbrain.experiments.results.harms.joined_outages import longest_span_ms
+from splitbrain.experiments.results.harms.phrases import failed_text, has_less_throughput
+from splitbrain.experiments.results.harms.result import Aspect, Result
+from splitbrain.experiments.results.harms.seed import Seed, Shown, identity
+from splitbrain.experiments.results.harms.severity import GRAVE, severity
+from splitbrain.experiments.results.store.harms import Harm, Outage
+from splitbrain.experiments.results.store.summary import Summary
+from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.plurals import counted
+
+NOT_TESTED = "not tested"
+TIMED_OUT = "timed-out"
+LONGEST_CAUSE = 26  # characters; a longer cause becomes a footnote
+
+
+class Statement(NamedTuple):
+    """A phrase of a cell. Its `aspect` says what it is about, so that views can colour or filter it."""
+
+    text: str
+    aspect: Aspect | Literal["cause", "exit", "ongoing", "unknown", "untested", "fine", "usual", "waits", "throughput"]
+    note: str = ""  # for a footnote
+    users: tuple[UserGroup, ...] = ()  # the harmed users, if it states a harm
+    caption: str = ""  # the same in short, for beside a strip; checks, losses and causes have none
+
+
+class _Phrase(NamedTuple):
+    """The words for some harms, before a cause or a footnote is added."""
+
+    text: str
+    harm: Harm  # the one that gives the statement its kind, users and cause
+    caption: str = ""
+
+
+class _Caption(NamedTuple):
+    """The short form of a topic's phrase."""
+
+    text: str
+    has_failure_total: bool  # it counts all failed and refused requests of its run, as in `eu down 10 s (250)`
+
+
+def statements_of(result: Result, *, is_whole: bool = False) -> list[Statement]:
+    """All statements of a cell, in order. There is a phrase for each topic, or with `is_whole` for each harm."""
+    if is_whole:
+        outages = list(result.typical.outages)
+        phrases = _phrases_by_harm(result)
+    else:
+        outages = result.outages
+        phrases = _phrases_by_topic(result)
+    harms, causes = _harms_and_causes(phrases, outages)
+    # A phrase on harmed requests has a length. Without one, nothing else would say how long an outage was.
+    has_harmed_requests = bool(result.typical.of_kinds("failed", "slow") or result.typical.ongoing)
+
+    statements = _problems(result)
+    statements += _machine_late(result)
+    if untested := untested_statement(result):
+        statements.append(untested)
+    statements += harms
+    statements += _worst_run(result)
+    statements += dict.fromkeys(_replies(result) + causes)  # without repetitions
+    statements += _exits(result)
+    statements += _first_start_losses(result)
+    statements += _outages(outages, has_lengths=is_whole or not has_harmed_requests)
+    statements += _prolonged(result.typical)
+    statements += _ongoing(result)
+    return statements
+
+
+def _harms_and_causes(phrases: Iterable[_Phrase], outages: Sequence[Outage]) -> tuple[list[Statement], list[Statement]]:
+    """The statements of some phrases, and those of their causes.
+
+    Each cause is stated once, whichever servers it names. `outages` are stated anyway, so they are not repeated.
+    """
+    stated_causes = {outage.cause for outage in outages}
+    harms: list[Statement] = []
+    causes: list[Statement] = []
+    for text, harm, caption in phrases:
+        note = "" if harm.is_expected else harm.anomaly
+        cause_text = _cause_text(harm)
+        if harm.cause and cause_text:
+            cause = replace(harm.cause, servers=())
+            if cause not in stated_causes:
+                stated_causes.add(cause)
+                if len(cause_text) > LONGEST_CAUSE:
+                    note = cause_text
+                else:
+                    causes.append(Statement(cause_text, "cause"))
+        harms.append(Statement(text, "unknown" if harm.is_unknown else harm.kind, note, harm.users, caption))
+    return harms, causes
+
+
+def untested_statement(result: Result) -> Statement | None:
+    """`not tested`, if some run did not test a step. Its note has the reasons and remedies of the first such run."""
+    steps_by_run = [seed.untested for seed in result.seeds if seed.untested]
+    if not steps_by_run:
+        return None
+    text = NOT_TESTED + result.in_runs(len(steps_by_run))
+    return Statement(text, "untested", note=words.untested_note(steps_by_run[0]))
+
+
+def topic_text(result: Result, shown: Shown) -> str:
+    """The phrase on one topic of requests: `no answers in eu for 10 s in 2 of 5 runs`."""
+    wording = result.wording(shown.seed)
+    if shown.harm.is_unknown:
+        text = wording.single(shown.harm)
+    elif shown.topic == "outage":
+        text = wording.outages(_outage_clauses(result, shown))
+    else:
+        text = wording.summed(shown.clauses, shown.harms)
+    return text + result.in_runs(shown.runs)
+
+
+def _outage_clauses(result: Result, outage: Shown) -> Sequence[Harm]:
+    """Which of a cell's one or two times without answers its phrase states.
+
+    If nothing failed, or the outage absorbs the failures, it states both:
+        `no answers in eu for 10 s, and in us for 2 s (74 failed)`
+    Beside a phrase on the failures, it states the second only if that includes more users or has a longer span:
+        `8% fail for 20 s (740 failed); no answers in eu for 10 s`
+    """
+    if result.on("failed") is None or result.absorbed_failures:
+        return outage.clauses
+    first, last = outage.clauses[0], outage.clauses[-1]
+    has_more_users = set(first.users) < set(last.users)
+    has_longer_span = longest_span_ms(last.spans_ms) > longest_span_ms(first.spans_ms)
+    return outage.clauses if has_more_users or has_longer_span else [first]
+
+
+def captioned(result: Result) -> list[Shown]:
+    """The topics that get a caption, run by run."""
+    return [shown for seed in result.seeds for shown in _captioned_in_run(result, seed)]
+
+
+def has_failure_total(result: Result) -> bool:
+    """Whether some caption of a cell counts all failed and refused requests of its run, in brackets."""
+    return any(caption.has_failure_total for caption in _captions(result).values())
+
+
+def _captions(result: Result) -> dict[Hashable, _Caption]:
+    """All captions of a cell, each by its `_topic_key`.
+
+    If the captions of a run miss some of its failed or refused requests, the last one gets the total of them all.
+    """
+    captions = {}
+    for seed in result.seeds:
+        topics = _captioned_in_run(result, seed)
+        failure_total = sum(harm.count for harm in seed.of_kinds("failed"))
+        misses_failures = failure_total > _failures_covered_by(topics)
+        for number, shown in enumerate(topics, start=1):
+            text = result.wording(seed).caption(shown.topic, shown.harm)
+            gets_total = misses_failures and number == len(topics)
+            if gets_total:
+                text += f" ({failure_total:,})"
+            captions[_topic_key(shown)] = _Caption(text + result.in_runs(shown.runs), gets_total)
+    return captions
+
+
+def _topic_key(shown: Shown) -> Hashable:
+    """What tells a topic from the others of its cell."""
+    return shown.topic, identity(shown.harm)
+
+
+def _captioned_in_run(result: Result, seed: Seed) -> list[Shown]:
+    """Of the topics whose figures the cell takes from this run: the main ones, or else the worst one."""
+    topics = [shown for shown in result.with_own_phrase if shown.seed is seed and shown.topic not in GRAVE]
+    if not topics:
+        return []
+    main_topics = [shown for shown in topics if _is_main_topic(shown)]
+    return main_topics or [max(topics, key=lambda shown: severity(shown.harm))]
+
+
+def _is_main_topic(shown: Shown) -> bool:
+    """Whether a topic is a time without answers, lost throughput, or more than a few failures or refusals."""
+    if shown.topic in ("failed", "refused"):
+        return shown.total >= words.FEW
+    return shown.topic == "outage" or has_less_throughput(shown.harm)
+
+
+def _failures_covered_by(topics: Sequence[Shown]) -> int:
+    """How many failed or refused requests the captions of these topics stand for."""
+    # An outage and the phrase on failures cover the same requests, so only the first count of a slot is taken.
+    count_by_slot: dict[str, int] = {}
+    for shown in topics:
+        if shown.harm.kind == "failed":
+            count_by_slot.setdefault(shown.harm.slot, shown.harm.count)
+    return sum(count_by_slot.values())
+
+
+def _phrases_by_topic(result: Result) -> Iterator[_Phrase]:
+    """A phrase for each topic of requests, and one for each failed check or loss."""
+    captions = _captions(result)
+    for shown in result.with_own_phrase:
+        if shown.topic in GRAVE:
+            yield from _single_phrases(result, shown, shown.harms)
+            continue
+        text = topic_text(result, shown)
+        harm = shown.harm
+        if shown.topic == "outage" and result.absorbed_failures:
+            text += f" ({_absorbed_count_text(result, shown, result.absorbed_failures)})"
+            harm = replace(harm, kind="failed")
+        caption = captions.get(_topic_key(shown))
+        yield _Phrase(text, harm, caption.text if caption else "")
+
+
+def _absorbed_count_text(result: Result, outage: Shown, failures: Shown) -> str:
+    """`74 failed`; with their runs if these are more or fewer than the outage's: `74 failed in 2 of 5 runs`."""
+    text = failed_text(failures.harms)
+    if failures.runs == outage.runs:
+        return text
+    if result.is_in_every_run(failures):
+        return f"{text}, some in each run"
+    return text + result.in_runs(failures.runs)
+
+
+def _phrases_by_harm(result: Result) -> Iterator[_Phrase]:
+    """A phrase for each single harm. A harm that belongs to two topics is listed once."""
+    listed: set[Harm] = set()
+    for shown in result.shown:
+        new_harms = [harm for harm in shown.harms if harm not in listed]
+        yield from _single_phrases(result, shown, new_harms)
+        listed.update(shown.harms)
+
+    # A time without answers that spans several harms is stored among the sums, and no single harm shows it.
+    outage = result.on("outage")
+    if outage and any(harm.is_total for harm in outage.seed.sums):
+        yield _Phrase(f"together, {topic_text(result, outage)}", outage.harm)
+
+    # Some slow harms belong to no topic, such as those that only cost throughput.
+    for harm in result.typical.of_kinds("slow"):
+        if harm not in listed:
+            yield _Phrase(result.wording(result.typical).single(harm), harm)
+
+
+def _single_phrases(result: Result, shown: Shown, harms: Sequence[Harm]) -> Iterator[_Phrase]:
+    for harm in harms:
+        yield _Phrase(result.wording(shown.seed).single(harm) + result.in_runs(shown.runs), harm)
+
+
+def _worst_run(result: Result) -> list[Statement]:
+    """`900 failed in the worst run`, if that is far more than the cell states, which is the count of one run."""
+    failures = result.on("failed")
+    if failures is None:
+        return []
+    most_failed = max(_failed_count(seed) for seed in result.seeds)
+    if most_failed < 2 * failures.total + words.FEW:
+        return []
+    return [Statement(f"{most_failed:,} failed in the worst run", "cause")]
+
+
+def _failed_count(seed: Seed) -> int:
+    return sum(harm.count for harm in seed.harms if harm.slot == "failed")
+
+
+def _prolonged(seed: Seed) -> list[Statement]:
+    """How long the cell's outage went on under later faults. Without that, a short fault would seem to cause it all."""
+    prolonged_ms = sum(
+        ongoing.prolonged_ms
+        for ongoing in seed.impact.ongoing
+        if ongoing.topic == "outage" and ongoing.from_rows == seed.rows and ongoing.row not in seed.rows
+    )
+    if not prolonged_ms:
+        return []
+    return [Statement(f"{words.length_text(prolonged_ms)} of the outage under later faults only", "cause")]
+
+
+def _ongoing(result: Result) -> list[Statement]:
+    """The harms that go on from earlier rows, in the typical run or else in the first run that has any."""
+    seeds = [seed for seed in result.seeds if seed.ongoing]
+    if not seeds:
+        return []
+    seed = result.typical if result.typical.ongoing else seeds[0]
+    in_runs = result.in_runs(len(seeds))
+    text = result.wording(seed).ongoing(seed.ongoing)
+    return [Statement(text + in_runs, "ongoing", caption=f"earlier harm goes on{in_runs}")]
+
+
+def _cause_text(harm: Harm) -> str:
+    """A harm's cause in words; empty for an error that says no more than `fail`, or than the stated HTTP status."""
+    if harm.cause is None or harm.cause.error == TIMED_OUT:
+        return ""
+    if harm.cause.error and _most_got_error_status(harm):
+        return ""
+    return cause_words.cause_text(harm.cause)
+
+
+def _most_got_error_status(harm: Harm) -> bool:
+    """Whether most of a harm's requests got the same HTTP status, and that is no success."""
+    if harm.reply is None or 200 <= harm.reply.status < 300:
+        return False
+    return 2 * harm.replied > harm.count
+
+
+def _replies(result: Result) -> list[Statement]:
+    """What HTTP servers replied to the harmed requests of each topic."""
+    statements = []
+    for shown in result.shown:
+        reply = shown.harm.reply
+        if reply and shown.topic != "outage":
+            text = cause_words.reply_text(shown.harm, reply)
+            statements.append(Statement(text, "cause", note=cause_words.reply_note(reply)))
+    return statements
+
+
+def _exits(result: Result) -> list[Statement]:
+    """The real servers that ended by themselves."""
+    seeds = [seed for seed in result.seeds if seed.exits]
+    if not seeds:
+        return []
+    text = cause_words.exits_text(result.exits) + result.in_runs(len(seeds))
+    return [Statement(text, "exit", note=cause_words.exits_note(result.exits), caption=text)]
+
+
+def _first_start_losses(result: Result) -> list[Statement]:
+    """The files from a server's first start that a loss of power dropped, in the first run that has any.
+
+    Its aspect is that of an exit, since both happen to servers and may harm no user.
+    """
+    losses_by_run = [seed.first_start_losses for seed in result.seeds if seed.first_start_losses]
+    if not losses_by_run:
+        return []
+    losses = losses_by_run[0]
+    text = f"{cause_words.first_start_text(losses)}{result.in_runs(len(losses_by_run))} (no sync_at_start)"
+    return [Statement(text, "exit", note=cause_words.first_start_note(losses))]
+
+
+def _outages(outages: Sequence[Outage], *, has_lengths: bool) -> list[Statement]:
+    """What the cluster lacked, such as a leader."""
+    return [Statement(cause_words.outage_text(outage, has_length=has_lengths), "outage") for outage in outages]
+
+
+def _problems(result: Result) -> list[Statement]:
+    """Each reason for which the harms of some runs can't be trusted."""
+    statements = []
+    runs_by_problem = Counter(_problem(seed.summary) for seed in result.seeds)
+    for problem, run_count in runs_by_problem.items():
+        if problem:
+            text = problem + result.in_runs(run_count)
+            statements.append(Statement(text, "unknown", caption=text))
+    return statements
+
+
+def _machine_late(result: Result) -> list[Statement]:
+    """When the machine that ran the cluster lagged, in the run where that explains the most failures."""
+    late_times_by_run = [seed.machine_late for seed in result.seeds if seed.machine_late]
+    if not late_times_by_run:
+        return []
+    worst_times = max(late_times_by_run, key=lambda late_times: sum(late_time.failed for late_time in late_times))
+    in_runs = result.in_runs(len(late_times_by_run))
+    text = cause_words.machine_late_text(worst_times)
+    return [Statement(text + in_runs, "unknown", caption=f"machine late{in_runs}")]
+
+
+def _problem(summary: Summary) -> str:
+    """Why a run's harms can't be trusted; empty if they can."""
+    if summary.state == "failed":
+        return "the fabric failed"
+    if summary.too_small:
+        return "machine too small"
+    if summary.state != "complete":
+        return summary.state
+    return "" if summary.impact else "no history"
+
+
+def passed_checks(summaries: Sequence[Summary]) -> list[Statement]:
+    """The checks that pass in every run: `check linearizable passes`, or `4 checks pass` if they are many."""
+    checks = dict.fromkeys(name for summary in summaries for name in summary.verdicts)
+    passed = [name for name in checks if _passes_in_all(name, summaries)]
+    if len(passed) < words.MOST_NAMED:
+        return [Statement(f"check {name} passes", "fine") for name in passed]
+    noun = "check" if len(passed) == len(checks) else "other check"
+    return [Statement(f"{counted(len(passed), noun)} pass", "fine")]
+
+
+def _passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
+    for summary in summaries:
+        verdict = summary.verdicts.get(check)
+        if summary.state != "complete" or verdict is None or verdict.valid is not True:
+            return False
+    return True

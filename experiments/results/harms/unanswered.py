@@ -1,0 +1,40 @@
+"""The time without answers, as a cell states it. Every view that has one figure for an outage takes it from here."""
+
+from typing import NamedTuple
+
+from splitbrain.experiments.results.harms import words
+from splitbrain.experiments.results.harms.result import Result, periods_of
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.seed import Shown
+from splitbrain.experiments.results.store.harms import Harm
+
+
+class Unanswered(NamedTuple):
+    """A cell's phrase `no answers`."""
+
+    harm: Harm
+    shown: Shown  # the topic of that phrase
+
+    @property
+    def length_ms(self) -> float:
+        return self.harm.length_ms or 0
+
+    @property
+    def whom(self) -> str:
+        """`in eu`, `to writes`; empty for all users."""
+        return words.whom(self.harm.users, self.shown.seed.impact.users).as_receivers
+
+
+def longest_outage(result: Result) -> Unanswered | None:
+    """The longest time without answers that a cell states; None if it states none. A refusal is an answer."""
+    shown = result.on("outage")
+    return Unanswered(shown.harm, shown) if shown else None
+
+
+def longest_outage_of_run(run: Run) -> Unanswered | None:
+    """The time without answers under all steps of a single run, or that before them if it is longer."""
+    outages = []
+    for period in periods_of([run]):
+        if outage := longest_outage(period):
+            outages.append(outage)
+    return max(outages, key=lambda outage: outage.length_ms, default=None)

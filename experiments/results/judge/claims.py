@@ -1,0 +1,163 @@
+"""Judges claims: compares a claimed value with the median of the measurements, or a bound with each of them."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Literal
+
+import msgspec
+from msgspec.structs import replace
+
+from splitbrain.experiments.define.plan import ClaimPlan, Plan
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metrics import trusted
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound
+from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.results.judge.judge import by_scenario, group_runs, variants_of
+from splitbrain.experiments.results.store.summary import Summary
+
+Word = Literal["holds", "disagrees", "unjudged"]
+Kind = Literal["text", "beyond", "other-inputs"]
+
+
+class Measured(msgspec.Struct, frozen=True):
+    """A metric over the runs that have it, in its own unit: its name, and the fields of `OverSeeds`."""
+
+    metric: str  # with its labels
+    median: float
+    low: float
+    high: float
+    known: int = 0
+    runs: int = 0
+    median_is_bound: bool = False
+    low_is_bound: bool = False
+    high_is_bound: bool = False
+
+
+class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
+    """A claim with its measurement and verdict."""
+
+    id: str
+    says: str
+    metric: str
+    figure: str  # or the bound; two bounds as `80ms..200ms`
+    shown_by: str = ""  # the expectation that replaces `metric` and `figure`
+    measured: float | None  # the median over the runs, in the metric's own unit
+    low: float | None = None  # the minimum over the runs
+    high: float | None = None
+    runs: int
+    verdict: Word  # computed
+    declared: Word
+    because: str
+    values: tuple[Measured, ...] = ()  # of `metric`, or of those in `shown_by` from left to right
+    within: float = 0.0  # the tolerance, as a share of the claimed value
+    at_least: str = ""
+    at_most: str = ""
+    kind: Kind = "text"
+    headline: bool = False
+    measures: str = ""
+    input: str = ""
+
+    @property
+    def as_declared(self) -> bool:
+        """Whether the computed verdict equals the one that the file declares."""
+        return self.verdict == self.declared
+
+
+def judge_claims(runs: Sequence[tuple[Plan, Summary]]) -> tuple[JudgedClaim, ...]:
+    """Judge a group's claims, each by all runs of the variant that it names.
+
+    A claim about a variant that was not run, as with `--variant`, is left out, as expectations are.
+    Each scenario is judged by itself; the result is that of the first whose verdict is not as declared, if any.
+    """
+    results: dict[ClaimPlan, list[JudgedClaim]] = {}
+    for of_scenario in by_scenario(runs).values():
+        variants = {plan.variant for plan, _ in of_scenario}
+        for claim in dict.fromkeys(claim for plan, _ in of_scenario for claim in plan.claims):
+            if variants_claimed(claim) <= variants:
+                results.setdefault(claim, []).append(_judge(claim, of_scenario))
+    return tuple(min(judged, key=lambda result: result.as_declared) for judged in results.values())
+
+
+def variants_claimed(claim: ClaimPlan) -> set[str | None]:
+    """The variants without which a claim can't be judged; empty if it is about every run."""
+    return variants_of(claim.shown_by) if claim.shown_by else {expect.reference(claim.metric).variant} - {None}
+
+
+def combined(verdicts: Iterable[Word]) -> Word:
+    """`disagrees` if any does, `holds` if there are some and all hold, else `unjudged`."""
+    words = set(verdicts)
+    return "disagrees" if "disagrees" in words else "holds" if words == {"holds"} else "unjudged"
+
+
+def unmeasured(claim: ClaimPlan) -> JudgedClaim:
+    """A claim without any run."""
+    return JudgedClaim(
+        id=claim.id,
+        says=claim.says,
+        metric=claim.metric,
+        figure="..".join(claim.figures),
+        shown_by=claim.shown_by,
+        measured=None,
+        runs=0,
+        verdict="unjudged",
+        declared=claim.verdict,
+        because=claim.because,
+        within=claim.within if claim.figure else 0.0,
+        at_least=claim.at_least,
+        at_most=claim.at_most,
+        kind=claim.kind,
+        headline=claim.headline,
+        measures=claim.measures,
+        input=claim.input,
+    )
+
+
+def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClaim:
+    if claim.shown_by:
+        named = tuple(_measured_in(expect.parse(claim.shown_by), runs))
+        return replace(unmeasured(claim), runs=len(runs), verdict=_shown(claim.shown_by, runs), values=named)
+    found = _measured(expect.reference(claim.metric), runs)
+    if found is None:
+        return unmeasured(claim)
+    verdict = _compared(claim, found.median) if claim.figure else _bounded(claim, runs)
+    variant = expect.reference(claim.metric).variant
+    if verdict == "holds" and any(summary.lost_clients for plan, summary in runs if variant in (None, plan.variant)):
+        verdict = "unjudged"
+    judged = replace(unmeasured(claim), runs=found.known, verdict=verdict, values=(found,))
+    return replace(judged, measured=found.median, low=found.low, high=found.high)
+
+
+def _measured_in(line: expect.Expectation, runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Measured]:
+    """The metrics that an expectation names, in the runs that it is about."""
+    meant = [(plan, summary) for plan, summary in runs if not line.variants or plan.variant in line.variants]
+    for reference in dict.fromkeys(line.references):
+        if found := _measured(reference, meant):
+            yield found
+
+
+def _shown(line: str, runs: Sequence[tuple[Plan, Summary]]) -> Word:
+    """The verdict of an expectation."""
+    holds, _, _ = expect.judge_group(expect.parse(line), group_runs(runs))
+    return "unjudged" if holds == "unknown" else "holds" if holds else "disagrees"
+
+
+def _bounded(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
+    """The verdict of bounds. They have no tolerance, and one run beyond them is enough."""
+    bounds = {">=": claim.at_least, "<=": claim.at_most}
+    return combined(_shown(f"{claim.metric} {sign} {bound}", runs) for sign, bound in bounds.items() if bound)
+
+
+def _compared(claim: ClaimPlan, measured: float) -> Word:
+    """The verdict on a claimed value, within its tolerance."""
+    figure = expect.quantity(claim.figure)
+    off = abs(expect.reference(claim.metric).in_base_units(measured) - figure.value)
+    return "holds" if off <= claim.within * abs(figure.value) else "disagrees"
+
+
+def _measured(reference: expect.Reference, runs: Sequence[tuple[Plan, Summary]]) -> Measured | None:
+    """A metric over the runs of the referenced variant; None if none has it."""
+    name = reference.name + reference.labels
+    summaries = [summary for plan, summary in runs if reference.variant in (None, plan.variant)]
+    trusted_metrics = [trusted(summary.metrics, too_small=summary.too_small) for summary in summaries]
+    bounds = (is_lower_bound(name, summary.metrics) for summary in summaries)
+    values = over_seeds((metrics.get(name) for metrics in trusted_metrics), bounds)
+    return Measured(name, *values) if values else None

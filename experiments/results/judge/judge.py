@@ -1,0 +1,325 @@
+"""Judges a run: its checkers, its metrics, its expectations, and whether it passes overall."""
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from types import MappingProxyType
+from typing import Any
+
+import msgspec
+
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.metrics import measure_with_reasons, trusted
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.measure.metrics.phases import why_no_phase
+from splitbrain.experiments.measure.metrics.reading import is_open_downtime
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.final_phase import ordinary_operations
+from splitbrain.experiments.measure.recording.services import by_service
+from splitbrain.experiments.results.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict, why_no_pass
+from splitbrain.experiments.results.judge.schedule import schedule_verdict
+from splitbrain.experiments.results.judge.untested import clauses_of, gaps_of, gaps_without_checks, steps_left_out
+from splitbrain.experiments.results.store.summary import Anomaly, Expected, GroupExpected, LostClient, Summary
+
+SCHEDULE = "schedule"
+"""The name of an extra verdict, added when the schedule could not be carried out."""
+CLIENTS = "clients"
+"""The name of an extra verdict, added when clients were lost, or those of real servers learned too few outcomes."""
+PRIVATE_STATE = "private-state"
+"""The name of an extra verdict, added when servers on Ray shared state without which the simulator fails them."""
+
+
+class Judged(msgspec.Struct, frozen=True, kw_only=True):
+    """The verdicts, metrics and expectations of a run."""
+
+    verdicts: dict[str, Verdict]
+    metrics: dict[str, float]  # those that the run has
+    expect: tuple[Expected, ...]
+    ok: bool
+    notes: tuple[str, ...] = ()  # what limits the meaning of the verdicts
+    no_value: dict[str, str] = {}  # metrics whose assumptions don't hold in the run, each with the reason
+    stored: tuple[str, ...] = ()  # the verdicts that were taken from the run's folder instead of judged again
+    untested: tuple[str, ...] = ()  # what the checks that passed had no chance to find
+    anomalies: dict[str, Anomaly] = {}  # by failed check; only of a stored run that is checked again
+    lost_clients: tuple[LostClient, ...] = ()
+
+
+def judge_run(
+    plan: Plan,
+    recording: Recording,
+    *,
+    too_small: bool = False,
+    known: Mapping[str, Verdict] = MappingProxyType({}),
+    with_metrics: bool = True,
+) -> Judged:
+    """Judge a recording by its plan. On a machine that was too small, expectations of performance are unknown.
+
+    A checker that an expectation names runs even if `check` doesn't list it, and is judged by that expectation alone;
+    every other one must find the run valid. If a fault hit no server, or an operator's command was not
+    carried out, the run did not test what it should. Then `schedule` is unknown, unless the file allows that.
+    If a lost host took clients with it, `clients` is unknown, and so is every expectation that would pass.
+
+    Args:
+        known: verdicts of checkers that have judged already.
+        with_metrics: False: measure only if an expectation names a metric. Measuring takes longer than a short run.
+    """
+    from splitbrain.experiments.measure.checkers import one_client  # imported here: showing results needs no checker
+    from splitbrain.experiments.results.judge.verdicts import (  # here, as above
+        needs_own_model,
+        stored_verdict,
+        verdicts_of,
+    )
+
+    named = named_checkers(plan)
+    names = dict.fromkeys((*plan.check, *named))
+    views = by_service(recording)
+    stored = {name: stored_verdict(name, recording) for name in names if needs_own_model(name, recording, views)}
+    known = {**stored, **known}
+    computed = verdicts_of([name for name in names if name not in known], recording, views)
+    verdicts = {name: known[name] if name in known else computed[name] for name in names}
+    remedies, client_notes = _client_advice(plan, recording)
+    if (unmet := schedule_verdict(recording, remedies, plan)) is not None:
+        verdicts[SCHEDULE] = unmet
+    lost = lost_clients(recording)
+    if (unanswered := _clients_verdict(plan, recording, lost)) is not None:
+        verdicts[CLIENTS] = unanswered
+    with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
+    measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
+    trusted_metrics = trusted(measured, too_small=too_small)
+    reasons = _why_unusable(measured, no_value | _missing_phases(plan.expect, measured), too_small=too_small)
+    expected = tuple(_unless_lost(_expected(line, trusted_metrics, verdicts, reasons), lost) for line in plan.expect)
+    unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
+    is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
+    notes = [*one_client.notes_on(ordinary_operations(recording))]
+    if recording.final:
+        from splitbrain.experiments.results.judge.failed_final_reads import (
+            failed_final_reads_note,  # lazy: few runs have one
+        )
+
+        notes += filter(None, [failed_final_reads_note(recording)])
+    notes += filter(None, [clients_ran_out(measured)])
+    if failed := [line.text for line in expected if line.holds is False]:
+        from splitbrain.experiments.results.judge.first_election import warm_up_notes  # lazy: most expectations hold
+
+        notes += warm_up_notes(failed, recording, trusted_metrics)
+    judged = Judged(
+        verdicts=verdicts,
+        metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
+        expect=expected,
+        ok=is_met and not check_errors(verdicts) and not metric_errors(no_value),
+        notes=(*client_notes, *notes),
+        no_value=no_value,
+        untested=_untested(plan, recording, verdicts),
+        lost_clients=lost,
+    )
+    judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
+    return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
+
+
+def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient]) -> Verdict | None:
+    """Unknown if the clients left too little to judge; else None."""
+    if lost:
+        return lost_clients_verdict(lost, recording.topology)
+    if not kind_of(plan).checks_clients:
+        return None
+    from splitbrain.experiments.results.judge.real_clients import clients_verdict  # lazy: few systems need it
+
+    over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
+    return clients_verdict(recording, over_http)
+
+
+def _client_advice(plan: Plan, recording: Recording) -> tuple[dict[str, str], tuple[str, ...]]:
+    """The remedies by step, and the notes, that name what the `client` of a real server lacks."""
+    if not kind_of(plan).has_containers:
+        return {}, ()
+    from splitbrain.experiments.results.judge.client_advice import redirect_notes  # lazy: few runs have real servers
+    from splitbrain.experiments.results.judge.step_records import role_remedies  # lazy: as above
+
+    return role_remedies(plan, recording), tuple(redirect_notes(plan, recording))
+
+
+def with_verdicts(judged: Judged, verdicts: Mapping[str, Verdict]) -> Judged:
+    """Add verdicts that come from other runs than the one that was judged."""
+    is_ok = judged.ok and all(verdict.valid is True for verdict in verdicts.values())
+    return msgspec.structs.replace(judged, verdicts={**judged.verdicts, **verdicts}, ok=is_ok)
+
+
+def _untested(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict]) -> tuple[str, ...]:
+    """What a run left untested; nothing if a check failed, since a failure needs no such warning."""
+    results = {verdict.valid for verdict in verdicts.values()}
+    if False in results:
+        return ()
+    gaps = {} if results == {"unknown"} else (gaps_of if results else gaps_without_checks)(plan, recording)
+    clauses: Iterable[str] = clauses_of(gaps)
+    if kind_of(plan).has_containers:
+        from splitbrain.experiments.results.judge.untested_disks import with_count  # lazy: for servers
+
+        clauses = (with_count(clause, recording) for clause in clauses)
+    if plan.chaos and plan.order is None and not recording.faults:
+        clauses = (*clauses, "no fault was injected")
+    return (*clauses, *steps_left_out([plan]))
+
+
+def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Recording) -> Judged:
+    """Mark these verdicts as the stored ones, with a note that gives the reason."""
+    names = [name for name in names if name in (recording.stored_verdicts or ())]
+    notes = [
+        f"{name}: the stored verdict, since {reason}; --trust executes the code and checks again" for name in names
+    ]
+    return msgspec.structs.replace(judged, stored=(*judged.stored, *names), notes=(*judged.notes, *notes))
+
+
+def named_checkers(plan: Plan) -> tuple[str, ...]:
+    """The checkers that the plan's expectations name, in their order."""
+    excused = plan.scenario.may_fail if plan.scenario else ()
+    return tuple(dict.fromkeys((*expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant), *excused)))
+
+
+def _missing_phases(lines: Iterable[str], metrics: Mapping[str, float | None]) -> dict[str, str]:
+    """The metrics of phases that expectations name and a run lacks, each with the reason."""
+    names = (reference.name + reference.labels for text in lines for reference in expect.parse(text).references)
+    return {name: reason for name in names if (reason := why_no_phase(name, metrics))}
+
+
+def _why_unusable(
+    metrics: Mapping[str, float | None], no_value: Mapping[str, str], *, too_small: bool
+) -> dict[str, str]:
+    """For each metric of a run that expectations can't use, the reason, worded to follow its name."""
+    usable = trusted(metrics, too_small=too_small)
+    reasons = {name: "was not checked: the machine was too small for the run" for name in metrics if name not in usable}
+    bounds = (name for name in usable if is_open_downtime(name, usable))
+    reasons |= dict.fromkeys(bounds, "is only a lower bound: users were still down when the run ended")
+    return reasons | {name: f"has no value: {reason}" for name, reason in no_value.items()}
+
+
+def _expected(
+    text: str, metrics: Mapping[str, float | None], verdicts: dict[str, Verdict], reasons: Mapping[str, str]
+) -> Expected:
+    line = expect.parse(text)
+    holds, value = expect.judge(line, metrics, verdicts)
+    right = expect.judge(swapped, metrics, verdicts)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
+    reason = _reason(line, [(None, reasons)] if holds == "unknown" else ())
+    return Expected(text=text, holds=holds, value=value, reason=reason, right=right)
+
+
+def _unless_lost(line: Expected, lost: Sequence[LostClient]) -> Expected:
+    """An expectation's result, with unknown in place of a pass if the run lost clients."""
+    if lost and line.holds is True:
+        return msgspec.structs.replace(line, holds="unknown", reason=why_no_pass(lost))
+    return line
+
+
+def _right_side_first(line: expect.Expectation) -> expect.Expectation | None:
+    """A comparison with its sides exchanged, to get the value of the right one; None unless that names a metric."""
+    if not isinstance(line.claim, expect.Comparison):
+        return None
+    left, operator, right = line.claim
+    if not line._replace(claim=expect.Comparison(right, operator, right)).references:
+        return None
+    return line._replace(claim=expect.Comparison(right, operator, left))
+
+
+def _reason(line: expect.Expectation, runs: Iterable[tuple[str | None, Mapping[str, str]]]) -> str | msgspec.UnsetType:
+    """The first metric of a line that can't be used in one of the runs, with the reason.
+
+    Args:
+        runs: the variant and the `_why_unusable` of each.
+    """
+    for variant, reasons in runs:
+        for reference in line.references:
+            name = reference.name + reference.labels
+            if name in reasons and reference.variant in (None, variant):
+                return f"{f'{variant}.' if reference.variant else ''}{name} {reasons[name]}"
+    return msgspec.UNSET
+
+
+def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ...]:
+    """Judge the expectations on several runs: lines that compare variants, or that must hold in a share of the runs.
+
+    Runs are paired by seed, fabric and their point in the matrix, whatever their variant. A line about a
+    variant that was not run, as with `--variant` or a plan run again by itself, is left out. Each scenario is judged
+    by itself.
+    """
+    by_line: dict[str, dict[str, GroupExpected]] = {}
+    for name, of_scenario in by_scenario(runs).items():
+        present = {plan.variant for plan, _ in of_scenario}
+        for text in dict.fromkeys(text for plan, _ in of_scenario for text in plan.group_expect):
+            if variants_of(text) <= present:
+                by_line.setdefault(text, {})[name] = _group_expected(text, of_scenario)
+    return tuple(map(_over_scenarios, by_line.values()))
+
+
+def by_scenario(runs: Sequence[tuple[Plan, Summary]]) -> dict[str, list[tuple[Plan, Summary]]]:
+    """Runs by the name of their scenario; "" for those without one."""
+    found: dict[str, list[tuple[Plan, Summary]]] = {}
+    for plan, summary in runs:
+        found.setdefault(plan.scenario.name if plan.scenario else "", []).append((plan, summary))
+    return found
+
+
+def _over_scenarios(results: Mapping[str, GroupExpected]) -> GroupExpected:
+    """A line's worst result in any scenario, with the names and the values of the scenarios that have it."""
+    worst = min(results.values(), key=lambda result: (False, "unknown", True).index(result.holds))
+    if list(results) == [""]:
+        return worst
+    alike = {name: result for name, result in results.items() if result.holds == worst.holds}
+    return msgspec.structs.replace(
+        worst,
+        value=[value for result in alike.values() for value in result.value or ()] or None,
+        right=[value for result in alike.values() for value in result.right or ()] or msgspec.UNSET,
+        scenarios=tuple(alike),
+    )
+
+
+def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExpected:
+    group = group_runs(runs)
+    line = expect.parse(text)
+    holds, value, variants = expect.judge_group(line, group)
+    meant = [(plan, summary) for plan, summary in runs if not variants or plan.variant in variants]
+    relevant = (
+        (
+            plan.variant,
+            _why_unusable(
+                summary.metrics,
+                summary.no_value | _missing_phases([text], summary.metrics),
+                too_small=summary.too_small,
+            ),
+        )
+        for plan, summary in meant
+    )
+    reason = _reason(line, relevant if holds == "unknown" else ())
+    lost = [client for _, summary in meant for client in summary.lost_clients]
+    if holds == "unknown" and reason is msgspec.UNSET and lost:
+        reason = f"it rests on a run with {loss_text(lost)}"
+    right = expect.judge_group(swapped, group)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
+    return GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason, right=right)
+
+
+def group_runs(runs: Sequence[tuple[Plan, Summary]]) -> list[expect.GroupRun]:
+    """What expectations see of the runs of a group."""
+    # Where each variant has one fabric, such as an emulated and a real one, their runs are paired across fabrics.
+    by_fabric = len({(plan.variant, plan.fabric) for plan, _ in runs}) > len({plan.variant for plan, _ in runs})
+    return [
+        expect.GroupRun(
+            plan.variant,
+            _pairing(plan, by_fabric=by_fabric),
+            trusted(summary.metrics, too_small=summary.too_small),
+            summary.verdicts,
+            has_lost_clients=bool(summary.lost_clients),
+        )
+        for plan, summary in runs
+    ]
+
+
+def variants_of(text: str) -> set[str | None]:
+    """The variants without which a line can't be judged."""
+    line = expect.parse(text)
+    return {*line.variants, *(reference.variant for reference in line.references if reference.variant)}
+
+
+def _pairing(plan: Plan, *, by_fabric: bool) -> tuple[Any, ...]:
+    fabric = plan.fabric if by_fabric else None
+    return plan.seed, fabric, tuple(sorted((path, str(value)) for path, value in plan.matrix.items()))

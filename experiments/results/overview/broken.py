@@ -1,0 +1,133 @@
+"""The checks and expectations that did not pass, and what runs left untested."""
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.define.plan import Plan, point_name
+from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.measure.checkers.own.errors import is_error, metric_errors
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.results.judge import Judged
+from splitbrain.experiments.results.overview.caveats import caveats
+from splitbrain.experiments.results.overview.check_results import (
+    EXPECTED_FAILURE,
+    PASSED,
+    UNKNOWN,
+    check_results,
+    checker_of,
+    other_expectations,
+    result_word,
+)
+from splitbrain.experiments.results.overview.measured import judged_by
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.text.plurals import counted
+
+MOST_UNTESTED = 3  # clauses in a group's line, and variants after a clause
+
+
+class Broken(NamedTuple):
+    """A check or an expectation that did not simply pass."""
+
+    name: str
+    outcome: str  # failed, failed as expected, passed unexpectedly or unknown
+    because: str
+
+    @property
+    def headline(self) -> str:
+        """The name and the outcome: "linearizable failed", "linearizable is unknown"."""
+        return f"{self.name} is {UNKNOWN}" if self.outcome == UNKNOWN else f"{self.name} {self.outcome}"
+
+    @property
+    def text(self) -> str:
+        """The headline with the reason."""
+        return f"{self.headline}: {self.because}"
+
+
+def all_broken(judged: Summary | Judged) -> list[Broken]:
+    """The checks and expectations that did not pass.
+
+    A check may be unknown if no expectation names it and it raised no error. Such checks are listed only if nothing
+    else explains why the run is not ok.
+    """
+    expected_checks = {checker_of(line.text) for line in judged.expect}
+    failures: list[Broken] = []
+    tolerated_unknowns: list[Broken] = []
+    for name, result, details in check_results(judged.verdicts, judged.expect, ok=judged.ok):
+        if result == UNKNOWN and name not in expected_checks and not is_error(judged.verdicts[name]):
+            tolerated_unknowns.append(Broken(name, result, details))
+        elif result != PASSED:
+            failures.append(Broken(name, result, details))
+    for line in other_expectations(judged.verdicts, judged.expect):
+        if line.holds is not True:
+            failures.append(Broken(line.text, result_word(line.holds), judged_by(line, judged.metrics)))
+    for name, reason in metric_errors(judged.no_value).items():
+        failures.append(Broken(name, UNKNOWN, reason))
+    is_explained = judged.ok or any(failure.outcome != EXPECTED_FAILURE for failure in failures)
+    return failures if is_explained else [*failures, *tolerated_unknowns]
+
+
+def broken_lines(summaries: Sequence[Summary]) -> list[str]:
+    """What failed in runs of one variant: a line for each check and expectation, with a count and the first reason.
+
+    The notes of the first failed run that has any are appended.
+    """
+    by_outcome: dict[tuple[str, str], list[tuple[Summary, Broken]]] = {}
+    for summary in summaries:
+        for broken in all_broken(summary):
+            by_outcome.setdefault((broken.name, broken.outcome), []).append((summary, broken))
+    lines = []
+    for (name, _), failures in by_outcome.items():
+        first_run, broken = failures[0]
+        reasons = [broken.because]
+        if name not in first_run.verdicts:  # it is an expectation, whose metrics may leave something out
+            reasons += caveats(name, first_run.metrics)
+        if broken.outcome == EXPECTED_FAILURE:
+            headline = f"{name} failed in {len(failures)} of {counted(len(summaries), 'run')}, as expected"
+        else:
+            headline = f"{broken.headline} in {counted(len(failures), 'run')}"
+        lines.append(f"{headline} (run {first_run.run}: {'; '.join(reasons)})")
+    failed_runs = [summary for summary in summaries if all_broken(summary)]
+    return [*lines, *_notes(failed_runs)]
+
+
+def _notes(summaries: Sequence[Summary]) -> list[str]:
+    """The notes of the first of these runs that has any. Those of the others mostly differ only in their numbers."""
+    for summary in summaries:
+        # A group has its own note on clients that ran out.
+        if notes := [note for note in summary.notes if note != clients_ran_out(summary.metrics)]:
+            return [f"note on run {summary.run}: {note}" for note in notes]
+    return []
+
+
+def untested_in(runs: Iterable[tuple[Plan, Summary | None]]) -> list[str]:
+    """What the variants of a group left untested in all their runs. A clause names its variants, unless all have it."""
+    runs = list(runs)
+    short_name_of = short_names(plan for plan, _ in runs)
+    by_variant: dict[str, list[Summary]] = {}
+    for plan, summary in runs:
+        if summary is not None:
+            by_variant.setdefault(short_name_of[point_name(plan)], []).append(summary)
+    variants_by_clause: dict[str, list[str]] = {}
+    for variant, summaries in by_variant.items():
+        for clause in _untested_in_every_run(summaries):
+            variants_by_clause.setdefault(clause, []).append(variant)
+    clauses = []
+    for clause, variants in variants_by_clause.items():
+        is_of_all = len(variants) == len(by_variant)
+        clauses.append(clause if is_of_all else f"{clause} ({', '.join(_first_few(variants))})")
+    return clauses if len(by_variant) == 1 else _first_few(clauses)
+
+
+def _untested_in_every_run(summaries: Sequence[Summary]) -> list[str]:
+    """The clauses that all these runs have. If each run left something else untested, one example."""
+    first = summaries[0]
+    common = [clause for clause in first.untested if all(clause in other.untested for other in summaries)]
+    if not common and all(summary.untested for summary in summaries):
+        return [f"something in every run, as with seed {first.seed}: {first.untested[0]}"]
+    return common
+
+
+def _first_few(texts: list[str]) -> list[str]:
+    """The first texts, and "and 4 more". A single further text is kept, since "and 1 more" would save nothing."""
+    more = len(texts) - MOST_UNTESTED
+    return [*texts[:MOST_UNTESTED], f"and {more} more"] if more > 1 else texts

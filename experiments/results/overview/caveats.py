@@ -1,0 +1,115 @@
+"""Notes shown beside metrics, on what each one leaves out."""
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from splitbrain.actors.workload import Workload
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import METRICS, SERVICE, Recovery
+from splitbrain.experiments.measure.metrics.reading import may_hide_losses
+from splitbrain.experiments.measure.recording.fault_hits import Hit
+from splitbrain.experiments.results.overview.formatting import duration
+from splitbrain.experiments.results.store.summary import Effects
+from splitbrain.experiments.text.plurals import counted
+
+SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
+"""Metrics in which a shortage of clients looks like an unresponsive cluster."""
+NAMED = 4  # the most metric names in one line
+HIDDEN_LOSSES = "no loss was found, but a register can hide one; the workload `set` with `final` can't"
+RECOVERY_NOTE = "recovery counts the wait for a silent server"
+
+
+def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
+    """Notes on the metrics that an expectation uses, given all metrics of the run."""
+    from splitbrain.experiments.results.overview.measured import references  # lazy: many runs expect nothing
+
+    for metric in references(text):
+        if metric.name not in METRICS:
+            continue
+        if may_hide_losses(metric.name + metric.labels, metrics):
+            yield HIDDEN_LOSSES
+        unsent = metrics.get(f"unsent{metric.labels}") or metrics.get("unsent")
+        if metric.name in SERVED and unsent:
+            yield (
+                f"{counted(round(unsent), 'operation')} {'was' if unsent == 1 else 'were'} never sent, "
+                "as all clients were busy: with more `clients` they might have been answered"
+            )
+        unanswered = metrics.get(f"unanswered{metric.labels}")
+        if metric.name.startswith("latency_") and unanswered:
+            or_unsent = ", or found no free client" if unsent else ""
+            yield f"this leaves out {counted(round(unanswered), 'operation')} that got no answer or an error{or_unsent}"
+        unrecovered = metrics.get(f"unrecovered{metric.labels}")
+        if metric.name.startswith("recovery_") and unrecovered:
+            yield f"after {unrecovered:,.0f} of the faults operations did not recover before the end"
+        cut_short = metrics.get(f"recoveries_cut_short{metric.labels}")
+        if metric.name.startswith("recovery_") and cut_short:
+            yield f"for {cut_short:,.0f} of the faults only the time until the next fault counts"
+
+
+def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:
+    """A note on the operations that the latencies of a run leave out; empty if there are none."""
+    unanswered = metrics.get("unanswered")
+    if not unanswered:
+        return ""
+    unsent = metrics.get("unsent") or 0
+    total = (metrics.get("operations") or 0) + unsent
+    note = f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations"
+    if effects and effects.errors is not None:
+        errors = effects.errors
+        no_answer = "got no answer"
+    else:  # earlier releases stored no counts of errors
+        errors = {}
+        no_answer = "got no answer or an error"
+    if not errors and not unsent:
+        return f"{note}, which {no_answer}"
+    clauses = [f"{count:,} ended with {_error_words(error)}" for error, count in errors.items()]
+    without_reply = unanswered - unsent - sum(errors.values())
+    if without_reply > 0:
+        clauses.append(f"{without_reply:,.0f} {no_answer}")
+    if unsent:
+        clauses.append(f"{unsent:,.0f} found no free client")
+    return f"{note}: {', '.join(clauses)}"
+
+
+def _error_words(error: str) -> str:
+    """An error without the prefix `failed`: the table above counts such operations as unknown, not as failed."""
+    kind, _, reason = error.partition(": ")
+    return f"{reason} (outcome unknown)" if kind == "failed" else error
+
+
+def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) -> list[str]:
+    """A line for each reason why metrics have no value, with their names.
+
+    Args:
+        labelled: list all labelled forms, not only those per service. A form is always omitted if its reason
+            is the same as that of the unlabelled metric.
+    """
+    by_reason: dict[str, list[str]] = {}
+    for name, reason in no_value.items():
+        metric, labels = MetricName.parse(name)
+        is_shown = labelled or [label for label, _ in labels] == [SERVICE]
+        if name == metric or (is_shown and no_value.get(metric) != reason):
+            by_reason.setdefault(reason, []).append(name)
+    return [f"no value for {_first_of(names)}: {reason}" for reason, names in by_reason.items()]
+
+
+def _first_of(names: Sequence[str]) -> str:
+    """A few names in full, or else the first ones and a count: `a, b, c and 2 more`."""
+    if len(names) <= NAMED:
+        return ", ".join(names)
+    shown = names[: NAMED - 1]
+    return f"{', '.join(shown)} and {len(names) - len(shown)} more"
+
+
+def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery], hits: Sequence[Hit]) -> str:
+    """A note that recovery times include the clients' timeout on a server that is down; empty if none does."""
+    timeout_ns = min((_server_timeout_ns(workload) for workload in workloads), default=0)
+    pairs = zip(recoveries, hits, strict=True)
+    threshold_ns = timeout_ns * 0.9  # the wait began with the request, which may have been sent before the fault
+    if not any(recovery.recovery_ns >= threshold_ns and hit.nodes and not recovery.open for recovery, hit in pairs):
+        return ""
+    return f"{RECOVERY_NOTE}, which clients leave after {duration(timeout_ns)} (`timeout` and `retry` of the workload)"
+
+
+def _server_timeout_ns(workload: Workload) -> int:
+    """How long a client waits for one server."""
+    return workload.retry.after_ns if workload.retry.attempts > 1 else workload.timeout_ns

@@ -1,0 +1,81 @@
+"""The result of each check and expectation of a run, in the words of a test runner: passed, failed or unknown."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal, NamedTuple
+
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store import Expected
+from splitbrain.experiments.text.plurals import counted
+
+PASSED, FAILED, UNKNOWN = "passed", "failed", "unknown"
+EXPECTED_FAILURE, UNEXPECTED_PASS = "failed as expected", "passed unexpectedly"
+_OF_VERDICT = {"valid": PASSED, "invalid": FAILED}
+
+
+class CheckResult(NamedTuple):
+    """One check, judged together with what the file expects of it."""
+
+    name: str
+    result: str  # one of the five constants above
+    details: str
+
+
+def result_word(value: bool | Literal["unknown"] | str | None) -> str:
+    """The word for a verdict's `valid` or an expectation's `holds`."""
+    if value is True:
+        return PASSED
+    return FAILED if value is False else UNKNOWN
+
+
+def checked_text(name: str, verdict: Verdict) -> str:
+    """How much a check covered. `invariants` counts servers, and a bare 3 would read as three invariants."""
+    checker, _, _ = name.partition(" of ")
+    if checker == "invariants":
+        return f"{counted(verdict.checked, 'server')} checked"
+    return f"{verdict.checked:,} checked"
+
+
+def checker_of(text: str) -> str | None:
+    """The checker that an expectation names, if it names one."""
+    try:
+        return expect.parse(text).checker
+    except ValueError:  # written in another release's grammar
+        return None
+
+
+def check_results(verdicts: Mapping[str, Verdict], expected: Sequence[Expected], *, ok: bool) -> list[CheckResult]:
+    """A result for each verdict. An expectation such as `linearizable is invalid` is part of its check's result.
+
+    Args:
+        ok: whether the run is ok. A failed check of such a run is one that the file allows in a share of its runs.
+    """
+    results = []
+    for name, verdict in verdicts.items():
+        outcomes = [line.holds for line in expected if checker_of(line.text) == name]
+        is_against_expectation = False in outcomes
+        is_as_expected = bool(outcomes) and not is_against_expectation
+        result = result_word(verdict.valid)
+        details = verdict.reason or checked_text(name, verdict)
+        if verdict.valid is False and (ok or is_as_expected):
+            result = EXPECTED_FAILURE
+        elif verdict.valid is True and is_against_expectation:
+            result = UNEXPECTED_PASS
+            details = "the file expects this check to fail"
+        results.append(CheckResult(name, result, details))
+    return results
+
+
+def other_expectations(verdicts: Mapping[str, Verdict], expected: Sequence[Expected]) -> list[Expected]:
+    """The expectations that are not part of a check's result."""
+    return [line for line in expected if checker_of(line.text) not in verdicts]
+
+
+def verdict_words(value: Any) -> str:
+    """The stored value of an expectation about a check, one verdict or a list of them: "failed in 4 of 10 runs"."""
+    if not isinstance(value, list):
+        return _OF_VERDICT.get(value, UNKNOWN)
+    counts = Counter(map(verdict_words, value))
+    shown = [result for result in (FAILED, UNKNOWN) if counts[result]] or [PASSED]
+    return ", ".join(f"{result} in {counts[result]} of {counted(len(value), 'run')}" for result in shown)

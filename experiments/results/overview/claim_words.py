@@ -1,0 +1,139 @@
+"""Describes a claim's measurements in words, for the terminal, reports and the course."""
+
+from msgspec.structs import astuple
+
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.judge.claims import JudgedClaim, Kind, Measured, Word
+from splitbrain.experiments.results.overview.check_results import result_word
+from splitbrain.experiments.results.overview.formatting import format_metric
+
+KINDS: dict[Kind, str] = {
+    "text": "What is claimed",
+    "beyond": "Further checks",
+    "other-inputs": "With other assumptions",
+}
+BOUNDS = {">=": "{} or more", "<=": "{} or less", ">": "above {}", "<": "below {}", "==": "{}", "!=": "not {}"}
+ORDINALS = ("first", "second", "third", "fourth", "fifth")
+
+
+class OwnStatement(JudgedClaim, frozen=True, kw_only=True):
+    """A statement judged by a custom function, because no metric covers it. `shown_by` holds the finding as text."""
+
+
+def measured_text(claim: JudgedClaim) -> str:
+    """The median with the range of several runs, a checker's verdict, or the finding of an `OwnStatement`."""
+    if isinstance(claim, OwnStatement):
+        return claim.shown_by
+    if claim.verdict == "unjudged":
+        return "no value"
+    if claim.measured is not None and claim.low is not None and claim.high is not None:
+        metric = expect.reference(claim.metric)
+        measured = Measured(metric.name + metric.labels, claim.measured, claim.low, claim.high)
+        return values_text(claim) or with_range(measured)
+    expected = expect.parse(claim.shown_by).claim
+    if isinstance(expected, VerdictIs):
+        has_passed = expected.valid if claim.verdict == "holds" else not expected.valid
+        return f"{expected.checker} {result_word(has_passed)}"
+    return values_text(claim) or claim.shown_by
+
+
+def values_text(claim: JudgedClaim) -> str:
+    """The metrics of its expectation, as `18` or `9.1 ms (8 ms to 11 ms) against 7 ms`; empty if it names none."""
+    return _joined([with_range(measured) for measured in claim.values])
+
+
+def _joined(texts: list[str]) -> str:
+    """Two texts are the sides of a comparison: `a against b`. Any other number of them is a list."""
+    return " against ".join(texts) if len(texts) == 2 else ", ".join(texts)
+
+
+def with_range(one: Measured) -> str:
+    """A metric's median, followed by its range if the runs differ, and their count if some lack it."""
+    metric, *fields = astuple(one)
+    return OverSeeds(*fields).text(lambda value: str(format_metric(metric, value)))
+
+
+def subject_text(claim: JudgedClaim) -> str:
+    """Name what was measured: the file's description, or else the metrics and variants."""
+    if claim.measures or isinstance(claim, OwnStatement):
+        return claim.measures
+    line = expect.parse(claim.shown_by) if claim.shown_by else None
+    references = dict.fromkeys(line.references) if line else (expect.reference(claim.metric),)
+    titles = []
+    for reference in references:
+        title = title_of(reference.name + reference.labels)
+        titles.append(f"{title} of {reference.variant}" if reference.variant else title)
+    subject = _joined(titles) or "the history"
+    return f"{subject} of {', '.join(line.variants)}" if line and line.variants else subject
+
+
+def condition_text(claim: JudgedClaim) -> str:
+    """The condition for a statement to hold: `within 10% of 90ms`, `1 or more`, `first <= 0.8 * second`.
+
+    Empty for a checker's verdict, which needs no explanation.
+    """
+    if claim.at_least and claim.at_most:
+        return claim.at_least if claim.at_least == claim.at_most else f"{claim.at_least} to {claim.at_most}"
+    if claim.at_least:
+        return BOUNDS[">="].format(claim.figure)
+    if claim.at_most:
+        return "0" if claim.at_most == "0" else BOUNDS["<="].format(claim.figure)
+    if isinstance(claim, OwnStatement):
+        return claim.figure
+    if claim.figure:
+        has_tolerance = claim.within and expect.quantity(claim.figure).value
+        return f"within {claim.within * 100:.3g}% of {claim.figure}" if has_tolerance else claim.figure
+    return _condition_in(claim.shown_by)
+
+
+def _condition_in(expectation: str) -> str:
+    """The condition of an expectation, whose metrics are called `first`, `second` and so on."""
+    line = expect.parse(expectation)
+    if isinstance(line.claim, VerdictIs):
+        return ""
+    names = dict(zip(dict.fromkeys(line.references), ORDINALS, strict=False))
+    left, right = _written(line.claim.left, names), _written(line.claim.right, names)
+    is_bound = isinstance(line.claim.left, Reference) and isinstance(line.claim.right, Number)
+    text = BOUNDS[line.claim.operator].format(right) if is_bound else f"{left} {line.claim.operator} {right}"
+    if line.share is None:
+        return text
+    return f"{text} in {line.share * 100:.3g}% of runs" if line.share else f"{text} in some run"
+
+
+def _written(expression: Expression, names: dict[Reference, str]) -> str:
+    """Format an expression, with `names` substituted for its metrics."""
+    if isinstance(expression, Number):
+        unit_size, _ = UNITS[expression.unit]
+        return f"{expression.value / unit_size:.12g}{expression.unit}"
+    if isinstance(expression, Reference):
+        return names.get(expression, expression.name)
+    left, right = (
+        f"({_written(side, names)})" if isinstance(side, Arithmetic) else _written(side, names)
+        for side in (expression.left, expression.right)
+    )
+    return f"{left} {expression.operator} {right}"
+
+
+def notes(claim: JudgedClaim) -> list[str]:
+    """The statement's inputs, and the reason that its file gives, each with its label."""
+    return [f"{label}: {text}" for label, text in (("input", claim.input), ("because", claim.because)) if text]
+
+
+def claim_word(verdict: Word) -> str:
+    """A claim's verdict for display. Files and JSON say `unjudged`."""
+    return "untested" if verdict == "unjudged" else verdict
+
+
+def verdict_text(claim: JudgedClaim) -> str:
+    """The verdict, and the declared one if that differs."""
+    word = claim_word(claim.verdict)
+    return word if claim.as_declared else f"{word}, not {claim_word(claim.declared)}"
+
+
+def statement_text(claim: JudgedClaim) -> str:
+    """The statement with its kind, for lists that don't group by kind."""
+    prefixes = {"text": "", "beyond": "further check: ", "other-inputs": "other assumptions: "}
+    return prefixes[claim.kind] + claim.says

@@ -1,0 +1,128 @@
+"""A recorded fault in a few words."""
+
+from collections.abc import Collection, Sequence
+
+from splitbrain.actors.message import NodeId
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.text.node_ranges import with_ranges
+from splitbrain.experiments.text.plurals import counted
+
+NAMED = 3  # more nodes or regions than this are counted
+TITLES = {
+    "bandwidth": "slow links at {}",
+    "bursty_loss": "lossy links at {}",
+    "crash": "{} crashed",
+    "delay": "slow links at {}",
+    "flapping": "flapping links at {}",
+    "half_open": "{} can't send",
+    "jitter": "slow links at {}",
+    "kill": "{} killed",
+    "loss": "lossy links at {}",
+    "pause": "{} paused",
+    "power_loss": "{} lost power",
+    "repair": "repair at {}",
+    "restart": "{} restarted",
+    "wipe": "{} wiped",
+}
+"""Any other fault is called by its kind."""
+
+
+def fault_title(fault: FaultRecord, run: Recording) -> str:
+    """A fault in a few words: "eu-west-1 cut off", "n1 crashed"."""
+    topology = run.topology
+    if fault.sides:
+        return _partition_title(fault, topology)
+    if fault.fault == "partition":
+        return "partition into a ring"
+    if fault.fault == "region_cut":
+        return f"{_places_text(fault.nodes, topology)} cut off"
+    if fault.fault == "region_outage":
+        return f"{_places_text(fault.nodes, topology)} down"
+    kind = fault.fault.rpartition(":")[2].replace("_", " ")
+    if not fault.nodes or (fault.traits.is_command and fault.fault not in TITLES):
+        return kind
+    restarted = run.restarted_by(fault)
+    if restarted is not None and restarted != fault.nodes:  # a rollout that did not reach all its servers
+        return f"{kind} at {len(restarted)} of {counted(len(fault.nodes), 'server')}"
+    nodes = nodes_text(fault.nodes, topology)
+    return TITLES[fault.fault].format(nodes) if fault.fault in TITLES else f"{kind} at {nodes}"
+
+
+def sides_of(fault: FaultRecord, topology: Topology) -> list[list[NodeId]]:
+    """The nodes of each side of a partition; none for any other fault."""
+    if not fault.sides:
+        return []
+    node_by_name = {topology.name(node): node for node in range(len(topology.regions))}
+    sides = []
+    for names in fault.sides.groups:
+        sides.append([node_by_name[name] for name in names if name in node_by_name])
+    return sides
+
+
+def _partition_title(fault: FaultRecord, topology: Topology) -> str:
+    """`n1 can't send to n2`, `api cut off from db`, or only the smaller side: `eu-west-1 cut off`."""
+    assert fault.sides
+    sides = sides_of(fault, topology)
+    if len(sides) > 2:
+        return f"partition into {len(sides)} groups"
+    first, second = (_service(side, topology) or nodes_text(side, topology) for side in sides)
+    if fault.sides.sign == "-x->":
+        return f"{first} can't send to {second}"
+    if fault.sides.sign != "|":
+        return f"{second} can't send to {first}"
+    has_all_servers = set(topology.servers) <= {*sides[0], *sides[1]}
+    is_between_services = all(_service(side, topology) for side in sides)
+    if is_between_services or not has_all_servers:
+        return f"{first} cut off from {second}"
+    return f"{nodes_text(cut_off(fault, topology), topology)} cut off"
+
+
+def _service(nodes: Collection[NodeId], topology: Topology) -> str:
+    """The name of the service that has exactly these servers, if there are several services; else empty."""
+    if len(topology.services) > 1:
+        for name, servers in topology.services.items():
+            if set(servers) == set(nodes):
+                return name
+    return ""
+
+
+def cut_off(fault: FaultRecord, topology: Topology) -> list[NodeId]:
+    """The nodes of all sides of a partition but the one with most servers."""
+    sides = sorted(sides_of(fault, topology), key=lambda side: sum(node in topology.servers for node in side))
+    return [node for side in sides[:-1] for node in side]
+
+
+def _places_text(nodes: Collection[NodeId], topology: Topology) -> str:
+    """The zones or regions of some nodes. All the zones of a region that has several go by its name."""
+    places = dict.fromkeys(topology.regions[node] for node in nodes)
+    for region in dict.fromkeys(topology.zones.values()):
+        zones = {zone for zone in topology.zones if topology.zones[zone] == region}
+        if len(zones) > 1 and zones <= places.keys():
+            places = dict.fromkeys(region if place in zones else place for place in places)
+    noun = "region" if places.keys().isdisjoint(topology.zones) else "zone"
+    return listed(list(places), noun)
+
+
+def nodes_text(nodes: Collection[NodeId], topology: Topology) -> str:
+    """Some nodes in a few words: `clients in eu-west-1`, `all servers`, `eu-west-1`, `n1, n3`, `5 servers`.
+
+    Regions are named if all their nodes are among these, clients included. Otherwise only the servers are named, and
+    the clients only if there is no server.
+    """
+    regions = list(dict.fromkeys(topology.regions[node] for node in nodes))
+    servers = [node for node in nodes if node in topology.servers]
+    are_whole_regions = len(nodes) == sum(region in regions for region in topology.regions)
+    if not servers:
+        return "clients" if len(nodes) == len(topology.clients) else f"clients in {_places_text(nodes, topology)}"
+    if len(servers) == len(topology.servers) > 1:
+        return "all servers"
+    if are_whole_regions and len(servers) < len(nodes):
+        return _places_text(nodes, topology)
+    names = with_ranges(topology.names(servers)).split(",")
+    return ", ".join(names) if len(names) <= NAMED else counted(len(servers), "server")
+
+
+def listed(names: Sequence[str], noun: str) -> str:
+    """A few names, or else their number."""
+    return ", ".join(names) if len(names) <= NAMED else counted(len(names), noun)

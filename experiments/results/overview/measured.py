@@ -1,0 +1,98 @@
+"""The metrics that expectations name, and what they measured."""
+
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
+from typing import Any
+
+import msgspec
+
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.expect.grammar import TIME, Expression
+from splitbrain.experiments.measure.metrics import METRICS, own_among
+from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound
+from splitbrain.experiments.measure.over_seeds import bounded
+from splitbrain.experiments.results.overview.check_results import checker_of, verdict_words
+from splitbrain.experiments.results.overview.formatting import duration, format_metric, plain
+from splitbrain.experiments.results.overview.readings import key_metrics, value_in
+from splitbrain.experiments.results.store import Expected
+from splitbrain.experiments.results.store.summary import GroupExpected
+
+
+def value_words(line: Expected) -> str:
+    """Format what an expectation measured, on both sides if both name metrics; for many runs or pairs, the range."""
+    if line.value is None:
+        return "no value"
+    if checker_of(line.text):
+        return verdict_words(line.value)
+    try:
+        claim = expect.parse(line.text).claim
+    except ValueError:  # written in another release's grammar
+        claim = None
+    if not isinstance(claim, expect.Comparison):
+        return _side_words(line.value, plain)
+    left = _side_words(line.value, partial(_amount_text, claim.left, claim.right))
+    if line.right is msgspec.UNSET:
+        return left
+    right = _side_words(line.right, partial(_amount_text, claim.right, claim.left))
+    left_without_runs, _, _ = left.partition(" in ")  # both sides end in the number of runs, and once is enough
+    return f"{left_without_runs} against {right}"
+
+
+def _side_words(value: Any, number: Callable[[float], str]) -> str:
+    return expect.range_of(value if isinstance(value, list) else [value], number)
+
+
+def _amount_text(side: Expression, other: Expression, amount: float) -> str:
+    """The value of one side of a comparison. A metric is in its own unit, and arithmetic in base units."""
+    if isinstance(side, expect.Reference):
+        return str(format_metric(side.name, amount))
+    if isinstance(other, expect.Reference):
+        return str(format_metric(other.name, amount / other.in_base_units(1)))
+    return str(duration(amount * 1e6)) if side.dimension == TIME else plain(amount)
+
+
+def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
+    """Explain an expectation's outcome: the value that it was judged by, or why there is none."""
+    explanation = _judged_by(line, metrics)
+    if isinstance(line, GroupExpected) and line.holds is not True and line.scenarios:
+        explanation += f" under {', '.join(line.scenarios)}"
+    return explanation
+
+
+def _judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
+    if isinstance(line.reason, str):
+        return line.reason
+    value_text = value_words(line)
+    named = references(line.text)
+    only_metric = named[0] if len(named) == 1 else None
+    if line.value is None:
+        if only_metric is None or only_metric.name not in METRICS:
+            return value_text
+        if metrics.get(only_metric.name + only_metric.labels) is None:
+            return f"{value_text}: {METRICS[only_metric.name].formula}"
+        return "not checked: the machine was too small for this run"  # the run has a value, which is not trusted
+    if checker := checker_of(line.text):
+        return f"{checker} {value_text}"
+    is_bound = only_metric is not None and is_lower_bound(only_metric.name + only_metric.labels, metrics)
+    return f"measured {bounded(value_text, is_bound=is_bound)}"
+
+
+def references(text: str) -> list[Any]:
+    """The metrics that an expectation names; none if it is written in another release's grammar."""
+    try:
+        return list(expect.parse(text).references)
+    except ValueError:
+        return []
+
+
+def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]:
+    """The metrics that these runs' files name, the user's own, then the usual ones; only those that some run has."""
+    all_runs = list(runs)
+    lines = dict.fromkeys(text for plan, _ in all_runs for text in (*plan.expect, *plan.group_expect))
+    referenced = [reference.name + reference.labels for text in lines for reference in references(text)]
+    measured = [metrics for _, metrics in all_runs]
+    user_defined = own_among(name for metrics in measured for name in metrics)
+    names = dict.fromkeys((*referenced, *user_defined, *key_metrics(measured), *shortage_metrics(measured)))
+    return [name for name in names if any(value_in(name, metrics) is not None for metrics in measured)]

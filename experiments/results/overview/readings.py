@@ -1,0 +1,87 @@
+"""A metric of one or more runs as every view shows it: over the seeds, with bounds marked, and for the worst region."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TypeAlias
+
+from splitbrain.experiments.measure.metrics import KEY_METRICS
+from splitbrain.experiments.measure.metrics.reading import WORST_OUTAGE as WORST_OUTAGE
+from splitbrain.experiments.measure.metrics.reading import (
+    counts_all_losses,
+    is_lower_bound,
+    shows_lost_writes,
+    worst_outage,
+)
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+
+Metrics: TypeAlias = Mapping[str, float]
+"""The metrics of one run. A run that ended without any has an empty mapping, so that it is still counted."""
+
+Variants: TypeAlias = Mapping[str, Sequence[Metrics]]
+"""The metrics of each run, by the name of its variant."""
+
+LOST, MISSING = "writes_lost", "writes_missing"
+OUTAGE, STALE = "longest_outage_ms", "stale_reads_share"
+ANSWERED, DOWNTIME, P50, P99 = "availability", "downtime_ms", "latency_p50_ms", "latency_p99_ms"
+THROUGHPUT, ELECTIONS = "throughput_ops_s", "elections"
+USUAL = (ANSWERED, THROUGHPUT, P50, P99, ELECTIONS)  # the numbers below the cells of one or two designs
+
+
+def key_metrics(runs: Iterable[Metrics]) -> list[str]:
+    """The KEY_METRICS to show of these runs. Those on outages are left out: the table of harms states their length.
+
+    If a run has lost writes that it can't count in full, as with registers, their lower bound is added. A bound of
+    0 is left out, since it would read as proof that nothing was lost.
+    """
+    runs = list(runs)
+    names = [name for name in KEY_METRICS if name not in ("uptime", OUTAGE)]
+    if any(run.get(MISSING) and not counts_all_losses(run) for run in runs):
+        names.insert(names.index(LOST) + 1, MISSING)
+    if any(LOST in run for run in runs) and not any(map(shows_lost_writes, runs)):
+        names.remove(LOST)
+    return names
+
+
+def value_in(name: str, metrics: Metrics) -> float | None:
+    """The value of a metric, or of WORST_OUTAGE, in one run."""
+    if name != WORST_OUTAGE:
+        return metrics.get(name)
+    worst = worst_outage(metrics)
+    if worst is None:
+        return None
+    _, outage_ms = worst
+    return outage_ms
+
+
+def over_runs(name: str, runs: Sequence[Metrics]) -> OverSeeds | None:
+    """A metric over the runs of one variant; None if no run has it."""
+    return over_seeds((value_in(name, run) for run in runs), (is_lower_bound(name, run) for run in runs))
+
+
+def metric_text(name: str, runs: Sequence[Metrics], number: Callable[[str, float], object]) -> str:
+    """A metric of one run, or of a variant's runs: `> 4 s`, `8.1 s (7.9 s to 8.3 s) in eu-west-1`. Empty without any.
+
+    Args:
+        number: formats a value of the metric that it is given.
+    """
+    values = over_runs(name, runs)
+    if values is None:
+        return ""
+    where = regions_text(map(worst_outage, runs)) if name == WORST_OUTAGE else ""
+    return f"{values.text(lambda value: str(number(name, value)))} {where}".rstrip()
+
+
+def regions_text(outages: Iterable[tuple[str | None, float] | None]) -> str:
+    """Where the worst outages of some runs were, the most frequent region first: `in eu-west-1 or us-east-1`."""
+    regions = [region for region, _ in Counter(_regions_of(outages)).most_common()]
+    if len(regions) > 2:
+        return f"in {regions[0]} or {len(regions) - 1} others"
+    return f"in {' or '.join(regions)}" if regions else ""
+
+
+def _regions_of(outages: Iterable[tuple[str | None, float] | None]) -> Iterator[str]:
+    for outage in outages:
+        if outage is not None:
+            region, outage_ms = outage
+            if region and outage_ms:
+                yield region

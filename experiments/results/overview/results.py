@@ -1,0 +1,349 @@
+"""The few results with which the terminal and the pages begin: the verdict, the checks and some metrics by variant."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from itertools import chain
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.short_names import short_names, short_titles, short_values
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import own_among
+from splitbrain.experiments.measure.over_seeds import statistic_name
+from splitbrain.experiments.results.judge.lost_clients import loss_text
+from splitbrain.experiments.results.overview.broken import all_broken
+from splitbrain.experiments.results.overview.cell import NOT_CHECKED, Mark, Row, VariantCell
+from splitbrain.experiments.results.overview.check_results import (
+    EXPECTED_FAILURE,
+    FAILED,
+    PASSED,
+    UNEXPECTED_PASS,
+    UNKNOWN,
+    check_results,
+    other_expectations,
+    result_word,
+)
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.fault_titles import fault_titles
+from splitbrain.experiments.results.overview.readings import (
+    ANSWERED,
+    DOWNTIME,
+    LOST,
+    MISSING,
+    P50,
+    P99,
+    STALE,
+    THROUGHPUT,
+    WORST_OUTAGE,
+    key_metrics,
+)
+from splitbrain.experiments.results.overview.user_rows import Columns, detailed_rows, reason_rows
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.text.plurals import counted
+
+Run: TypeAlias = tuple[Plan, Summary]
+
+TWO_LEADERS = "leader_overlap_ms"
+MOST_CHECKS = 3  # with more, those that always passed share a row
+MOST_NAMED = 10  # metrics that a file names
+_MARKS: dict[str, Mark] = {
+    FAILED: "bad",
+    UNEXPECTED_PASS: "bad",
+    UNKNOWN: "unsure",
+    EXPECTED_FAILURE: "expected",
+    PASSED: "ok",
+}  # the worst first
+
+
+class Overview(NamedTuple):
+    """The results of a run or a group."""
+
+    name: str  # `raft-vs-dynamo`
+    facts: str  # `simulated, 8 seeds, 30 s`
+    descriptions: tuple[str, ...]  # of the files
+    verdict: str  # `16 of 16 runs ok`
+    ok: bool
+    statistic: str  # what the cells of metrics show; empty with one run for each variant
+    variants: tuple[str, ...]
+    checks: tuple[Row, ...]
+    metrics: tuple[Row, ...]  # what users saw, then what the file names
+    expectations: tuple[Row, ...] = ()  # of single runs, titled in words
+    reasons: tuple[Row, ...] = ()  # the requests that were refused or failed, by reason
+    faults: Mapping[str, str] = {}  # by label: `n1 crashed at 20 s`
+    axes: Mapping[str, Sequence[str]] = {}  # if the variants are points of a matrix: their values of each setting
+    named: Sequence[str] = ()  # the metrics that the files expect, claim or define
+
+    @property
+    def title(self) -> str:
+        return ": ".join(text for text in (self.name, self.facts) if text)
+
+    @property
+    def rows(self) -> tuple[Row, ...]:
+        """All rows, in the order in which views show them."""
+        return (*self.checks, *self.metrics, *self.reasons, *self.expectations)
+
+
+def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_ok: bool = True) -> Overview:
+    """The overview of some runs, given by the name of their variant.
+
+    Args:
+        total: the runs of the group, if some have no summary.
+        is_group_ok: False if an expectation or a claim about the whole group is not met.
+    """
+    plans = [plan for runs in variants.values() for plan, _ in runs]
+    summaries = [summary for runs in variants.values() for _, summary in runs]
+    total = max(total, len(summaries))
+    columns = columns_of(variants)
+    name, facts = _heading(plans)
+    user_defined = own_among(metric for summary in summaries for metric in summary.metrics)
+    return Overview(
+        name=name,
+        facts=facts,
+        descriptions=tuple(dict.fromkeys(plan.description for plan in plans if plan.description)),
+        verdict=verdict_of(summaries, total, is_group_ok=is_group_ok),
+        ok=is_group_ok and sum(summary.ok for summary in summaries) == total,
+        statistic=statistic_name(max(map(len, variants.values()), default=0)),
+        variants=tuple(variants),
+        checks=tuple(_check_rows(columns)),
+        metrics=tuple(_metric_rows(plans, columns)),
+        expectations=tuple(_expectation_rows(columns)),
+        reasons=tuple(reason_rows(columns)),
+        faults=fault_titles(summaries),
+        axes=axes_of(variants),
+        named=list(dict.fromkeys((*named_metrics(plans), *user_defined))),
+    )
+
+
+def columns_of(variants: Mapping[str, Sequence[Run]]) -> Columns:
+    """The summaries of each variant's runs."""
+    columns = []
+    for runs in variants.values():
+        columns.append([summary for _, summary in runs])
+    return columns
+
+
+def axes_of(variants: Mapping[str, Sequence[Run]]) -> dict[str, list[str]]:
+    """If the variants are the points of a matrix: each setting's name -> its value in each variant. Else empty.
+
+    If the file also has variants of its own, their names come first, under the key "".
+    """
+    if not all(variants.values()):
+        return {}
+    plans = []  # one of each variant
+    for runs in variants.values():
+        plan, _ = runs[0]
+        plans.append(plan)
+    paths = dict.fromkeys(path for plan in plans for path in plan.matrix)
+    axes = {}
+    for path in paths:
+        axes[last_word(path)] = short_values([plan.matrix.get(path, "") for plan in plans])
+    if not axes or len(axes) < len(paths):  # there is no matrix, or two of its settings end in the same word
+        return {}
+    if list(short_names(plans).values()) != list(variants):  # the caller has named the variants by something else
+        return {}
+    names = [plan.variant or "" for plan in plans]
+    return {"": names, **axes} if any(names) else axes
+
+
+def _heading(plans: Sequence[Plan]) -> tuple[str, str]:
+    """The name and the facts of an `Overview`."""
+    if not plans:
+        return "no finished run", ""
+    titles = set(short_titles(plans))
+    name = titles.pop() if len(titles) == 1 else ", ".join(dict.fromkeys(plan.experiment for plan in plans))
+    seeds = {plan.seed for plan in plans}
+    durations_s = [plan.duration_ns / 1e9 for plan in plans]
+    shortest, longest = f"{min(durations_s):,g} s", f"{max(durations_s):,g} s"
+    duration = shortest if shortest == longest else f"{shortest} to {longest}"
+    seed = f"seed {plans[0].seed}" if len(seeds) == 1 else f"{len(seeds):,} seeds"
+    return name, f"{fabrics_text(plans)}, {seed}, {duration}"
+
+
+def fabrics_text(plans: Iterable[Plan]) -> str:
+    """Where runs ran: `simulated`, `on Ray`."""
+    texts = ("simulated" if plan.fabric == SIMULATOR else f"on {FABRIC_TABLE[plan.fabric].title}" for plan in plans)
+    return " and ".join(dict.fromkeys(texts))
+
+
+def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -> str:
+    """The headline of a group, such as `14 of 16 runs ok, 1 failed, 1 unknown`; of a single run, `ok` or `NOT OK`."""
+    if total == len(summaries) == 1:
+        return _verdict_of_one(summaries[0], is_group_ok=is_group_ok)
+    ok_count = sum(summary.ok for summary in summaries)
+    limits = limits_text(summaries)
+    verdict = f"{ok_count} of {total} runs ok"
+    if ok_count == total and not is_group_ok:
+        return f"NOT OK as a group; {verdict}{limits}"
+    states = Counter(map(_state_word, summaries))
+    unknown_count = sum(map(_is_undecided, summaries))
+    if unknown_count and is_group_ok:  # the word "unknown" must not hide a failure of the group
+        failed_count = states["complete"] - ok_count - unknown_count
+        if failed_count:
+            verdict += f", {failed_count} failed"
+        verdict += f", {unknown_count} unknown"
+    for state, count in states.items():
+        if state != "complete":
+            verdict += f", {count} {state}"
+    return verdict + limits
+
+
+def _verdict_of_one(summary: Summary, *, is_group_ok: bool) -> str:
+    if summary.state != "complete":
+        return _state_word(summary)
+    if is_group_ok and summary.ok:
+        verdict = "ok"
+    elif is_group_ok and _is_undecided(summary) and not summary.lost_clients:
+        verdict = "NOT OK: a check is unknown"
+    else:
+        verdict = "NOT OK"
+    return verdict + limits_text([summary])
+
+
+def _state_word(summary: Summary) -> str:
+    """How a run ended. A bare "failed" would read as a failed check."""
+    return "fabric failed" if summary.state == "failed" else summary.state
+
+
+def limits_text(summaries: Sequence[Summary]) -> str:
+    """What a headline adds if the machines let these runs down: ` (clients lost at 2.0 s)`. Otherwise empty."""
+    limits = []
+    if losses := [summary.lost_clients for summary in summaries if summary.lost_clients]:
+        limits.append(loss_text(losses[0]) if len(summaries) == 1 else f"clients lost in {len(losses)}")
+    if any(summary.too_small for summary in summaries):
+        limits.append("machine too small")
+    elif any(summary.was_late for summary in summaries):
+        limits.append("machine late")
+    return f" ({', '.join(limits)})" if limits else ""
+
+
+def _is_undecided(run: Summary) -> bool:
+    """Whether a complete run is not ok only because some of its checks are unknown, or it lost clients."""
+    if run.ok or run.state != "complete":
+        return False
+    reasons = [broken for broken in all_broken(run) if broken.outcome != EXPECTED_FAILURE]
+    if run.lost_clients:
+        return all(broken.outcome == UNKNOWN for broken in reasons)
+    return bool(reasons) and all(broken.outcome == UNKNOWN and broken.name in run.verdicts for broken in reasons)
+
+
+def _check_rows(columns: Columns) -> list[Row]:
+    """A row for each check. Of many checks, those that passed in all runs share one: `4 other checks`."""
+    rows = []
+    for name, cells in _result_cells(columns, results_by_check).items():
+        rows.append(Row(name, name, tuple(cell if cell.value else NOT_CHECKED for cell in cells)))
+    passed_rows = [row for row in rows if all(cell.mark == "ok" for cell in row.cells)]
+    if len(rows) <= MOST_CHECKS or not passed_rows:
+        return rows
+    shared_cells = passed_rows[0].cells
+    separate_rows = [row for row in rows if row.cells != shared_cells]
+    shared_count = len(rows) - len(separate_rows)
+    if shared_count < 2:
+        return rows
+    title = counted(shared_count, "other check" if separate_rows else "check")
+    return [*separate_rows, Row("", title, shared_cells)]
+
+
+def _result_cells(columns: Columns, results_of: Callable[[Summary], Mapping[str, str]]) -> dict[str, list[VariantCell]]:
+    """For each check or expectation that `results_of` gives for any run, its cell in each variant."""
+    results_by_variant = [list(map(results_of, summaries)) for summaries in columns]
+    names = dict.fromkeys(name for results in chain.from_iterable(results_by_variant) for name in results)
+    cells: dict[str, list[VariantCell]] = {name: [] for name in names}
+    for results_by_run in results_by_variant:
+        for name in names:
+            cells[name].append(_check_cell([results.get(name) for results in results_by_run]))
+    return cells
+
+
+def results_by_check(run: Summary) -> dict[str, str]:
+    """The result of each check. A run that ended early has not passed one."""
+    results = check_results(run.verdicts, run.expect, ok=run.ok)
+    return {name: UNKNOWN if result == PASSED and run.state != "complete" else result for name, result, _ in results}
+
+
+def _check_cell(results: Sequence[str | None]) -> VariantCell:
+    """A check in the runs of a variant: `passed in 8`, `failed in 3 of 8, as expected`.
+
+    Args:
+        results: one for each run; None if that run lacks the check.
+    """
+    counts = Counter(results)
+    worst_first = [result for result in _MARKS if counts[result]]
+    if not worst_first:
+        return VariantCell("")
+    not_passed = [result for result in worst_first if result != PASSED]
+    texts = [_result_text(result, counts[result], len(results)) for result in not_passed or [PASSED]]
+    return VariantCell(", ".join(texts), mark=_MARKS[worst_first[0]])
+
+
+def _result_text(result: str, count: int, run_count: int) -> str:
+    if run_count == 1:
+        in_runs = ""
+    elif count == run_count:
+        in_runs = f" in {count}"
+    else:
+        in_runs = f" in {count} of {run_count}"
+    return f"{FAILED}{in_runs}, as expected" if result == EXPECTED_FAILURE else f"{result}{in_runs}"
+
+
+def named_metrics(plans: Iterable[Plan]) -> list[str]:
+    """The metrics that these plans expect or claim, with their labels. Those of headline claims come first."""
+    plans = list(plans)
+    texts: list[str] = []
+    for plan in plans:
+        texts += (claim.shown_by or claim.metric for claim in plan.claims if claim.headline)
+    for plan in plans:
+        texts += (*plan.expect, *plan.group_expect)
+        texts += (claim.shown_by or claim.metric for claim in plan.claims)
+    names: list[str] = []
+    for text in dict.fromkeys(texts):
+        names += (metric.name + metric.labels for metric in _references(text))
+    return list(dict.fromkeys(names))
+
+
+def showable_metrics(plans: Iterable[Plan], names: Iterable[str]) -> list[str]:
+    """Those of a run's metrics that an overview of some runs of these plans may choose, and all without labels."""
+    named = {*named_metrics(plans), WORST_OUTAGE}
+    return [name for name in (*names, WORST_OUTAGE) if name in named or _is_standard(MetricName.parse(name))]
+
+
+def _is_standard(name: MetricName) -> bool:
+    """Whether a metric may be shown although no file names it: it has no labels, or is one of the rows on users."""
+    if not name.labels:
+        return True
+    is_of_users = name.metric in (ANSWERED, DOWNTIME, THROUGHPUT, P50, P99)
+    return is_of_users and all(label in ("op", "workload") for label, _ in name.labels)
+
+
+def _references(text: str) -> list[expect.Reference]:
+    """The metrics of an expectation, or the one metric of a claim."""
+    with suppress(ValueError):
+        return [expect.reference(text)]
+    with suppress(ValueError):  # written in another release's grammar
+        return list(expect.parse(text).references)
+    return []
+
+
+def _metric_rows(plans: Sequence[Plan], columns: Columns) -> list[Row]:
+    """What users saw, then the metrics that the files name or define."""
+    measured = [run.metrics for runs in columns for run in runs]
+    losses = [name for name in key_metrics(measured) if name in (LOST, MISSING)]
+    usual = [STALE, *losses]
+    if any(metrics.get(TWO_LEADERS) for metrics in measured):
+        usual.append(TWO_LEADERS)
+    user_defined = own_among(name for metrics in measured for name in metrics)
+    named = [*named_metrics(plans)[:MOST_NAMED], *user_defined[:MOST_NAMED]]
+    return detailed_rows(columns, usual, named, plans=plans)
+
+
+def _expectation_rows(columns: Columns) -> Iterator[Row]:
+    """The expectations of single runs, except those that are part of a check's result."""
+    for text, cells in _result_cells(columns, _results_by_expectation).items():
+        yield Row(text, expectation_words(text), tuple(cells))
+
+
+def _results_by_expectation(run: Summary) -> dict[str, str]:
+    return {line.text: result_word(line.holds) for line in other_expectations(run.verdicts, run.expect)}

@@ -1,0 +1,68 @@
+"""The store keeps runs on disk, one self-contained folder for each, valid at any moment. Read `folder.py` first;
+`tables.py` writes the Parquet files, and `query.py` answers SQL. The index is only a cache of the folders.
+
+runs/<when>-<name>-<short id>/
+  experiment.yaml   as given              plan.json      as resolved, with its origin
+  code.json         copies of the user's files that the plan names, if there are any
+  start.json        the wall time of time 0, if it runs in real time
+  lock              held while it runs    journal/       while it runs: one file per host
+  history.parquet   events.parquet        metrics.parquet   once it is over
+  verdicts.json     summary.json          a folder without it is running or cut off
+  evidence.bin      a cache from which the run's harms are found
+  checksums.sha256  of all files above but the lock; `description.py` and `verified.py` verify them
+  marks.json        tags and a note, if it has any
+runs/.index         a cache of what `list` shows; rebuilt when it is old, broken or missing
+runs/.groups        which tables and sweeps are running or have finished; see `groups.py`
+runs/.groups/cache  harms and tests that follow from the runs; see `derived.py`
+runs/.activity-ID   the progress of a batch or a hunt; see `activity.py`
+
+Names are imported on first use, so that `list` reads the index without loading any checker or fabric.
+"""
+
+from importlib import import_module
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.experiments.results.store.errors import StoreError
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.results.store.folder import OpenRun, StoredRun, create, open_run, runs, unreadable
+    from splitbrain.experiments.results.store.naming import find_group, find_run, find_runs
+    from splitbrain.experiments.results.store.origin import Origin
+    from splitbrain.experiments.results.store.recorded import drop_journals, finalise, load_recording, tabled
+    from splitbrain.experiments.results.store.summary import Expected, Summary
+
+__all__ = [
+    "Expected",
+    "OpenRun",
+    "Origin",
+    "StoreError",
+    "StoredRun",
+    "Summary",
+    "create",
+    "drop_journals",
+    "finalise",
+    "find_group",
+    "find_run",
+    "find_runs",
+    "load_recording",
+    "open_run",
+    "runs",
+    "tabled",
+    "unreadable",
+]
+
+MODULES = {
+    "folder": ("OpenRun", "StoredRun", "create", "open_run", "runs", "unreadable"),
+    "naming": ("find_group", "find_run", "find_runs"),
+    "origin": ("Origin",),
+    "recorded": ("drop_journals", "load_recording", "finalise", "tabled"),
+    "summary": ("Expected", "Summary"),
+}
+
+
+def __getattr__(name: str) -> Any:
+    """Import a name of `__all__` from its module."""
+    for module, names in MODULES.items():
+        if name in names:
+            return getattr(import_module(f"{__name__}.{module}"), name)
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

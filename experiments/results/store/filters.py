@@ -1,0 +1,112 @@
+"""Selects runs of a store by the filters that `list`, `compare`, `report` and `load_runs` share."""
+
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from splitbrain.experiments.define.selection import Selection, selected, selects
+from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.folder import StoredRun, open_run
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.naming import find_runs, group_entries, looked_in
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
+
+STATES = ("complete", "running", "cut off", "interrupted", "failed")
+
+
+class RunFilter(NamedTuple):
+    """The filters on runs; None and () match all."""
+
+    experiment: str | None = None
+    variant: Selection = ()
+    fabric: str | None = None
+    group: str | None = None
+    state: str | None = None
+    tags: Sequence[str] = ()
+    ok: bool | None = None
+    since: str | None = None
+    where: str | None = None
+
+
+NO_FILTER = RunFilter()
+
+
+def select_runs(store: Path, filters: RunFilter, name: str | None = None) -> list[StoredRun]:
+    """The runs that match the filters, oldest first.
+
+    Args:
+        name: only runs that it names. Here an experiment's name means all its groups, and not only the last.
+
+    Raises:
+        BadRequest: a filter is wrong, or no run matches.
+        StoreError: the store is empty, the name matches nothing, or a run can't be read.
+    """
+    readable = [entry for entry in entries(store) if entry.state != "unreadable"]
+    if not readable:
+        raise StoreError(f"there is no run in {looked_in(store)}; `splitbrain run FILE` makes one")
+    matches = list(filtered(store, readable, filters))
+    if name is not None:
+        named = _folders_named(store, readable, name)
+        matches = [entry for entry in matches if entry.folder in named]
+    if not matches:
+        among = f"runs of {name}" if name else f"{len(readable):,} runs in {store}"
+        raise BadRequest(f"none of the {among} matches the filters; `splitbrain list` takes the same ones")
+    return [open_run(store / entry.folder) for entry in matches]
+
+
+def _folders_named(store: Path, readable: Sequence[Entry], name: str) -> set[str]:
+    of_experiment = {entry.folder for entry in readable if entry.experiment == name}
+    if of_experiment and not any(name in entry.tags for entry in readable):
+        return of_experiment
+    return {run.path.name for run in find_runs(store, name)}
+
+
+def filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> Iterator[Entry]:
+    """The runs that match the filters, in the order given."""
+    if filters.state is not None and filters.state not in STATES:
+        raise BadRequest(f"--state {filters.state}: {did_you_mean(filters.state, STATES)}")
+    after_ns = 0 if filters.since is None else _moment_ns(filters.since)
+    group = _group(store, filters.group) if filters.group is not None else None
+    named = {name: getattr(filters, name) for name in ("experiment", "variant", "fabric", "state")}
+    for name in ("experiment", "variant"):
+        values = {str(getattr(entry, name)) for entry in candidates}
+        for wanted in selected(named[name]):
+            if candidates and wanted not in values:
+                raise BadRequest(f"--{name} {wanted}: no run has this {name}; {did_you_mean(wanted, sorted(values))}")
+    where = None if filters.where is None or not candidates else _where(store, candidates, filters.where)
+    for entry in candidates:
+        matches = all(selects(value, getattr(entry, name)) for name, value in named.items())
+        matches = matches and group in (None, entry.group) and filters.ok in (None, entry.ok)
+        matches = matches and set(filters.tags) <= set(entry.tags) and entry.created_ns >= after_ns
+        if matches and (where is None or entry.folder in where):
+            yield entry
+
+
+def _group(store: Path, name: str) -> str:
+    members = group_entries(store, name)
+    if not members:
+        raise BadRequest(f"--group {name}: there is no such group; `splitbrain list groups` shows them")
+    return members[0].group
+
+
+def _where(store: Path, candidates: Sequence[Entry], condition: str) -> set[str]:
+    from splitbrain.experiments.results.store.conditions import folders_where  # lazy: it loads DuckDB
+
+    return folders_where(store, candidates, condition)
+
+
+def _moment_ns(text: str) -> int:
+    """Parse an age such as 2h, or a local date with or without a time, into ns since 1970."""
+    from splitbrain.experiments.define.spec.quantities import duration_ns
+
+    for form in ("%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
+        try:
+            return int(time.mktime(time.strptime(text, form))) * 1_000_000_000
+        except (ValueError, OverflowError):
+            continue
+    try:
+        return time.time_ns() - duration_ns(text)
+    except ValueError as error:
+        raise BadRequest(f"--since {text}: write a time ago such as 2h or 7d, or a date such as 2026-11-25") from error

@@ -1,0 +1,236 @@
+"""A run's result as data: who was harmed, how, for how long, and why. `experiments.harms` finds and words it."""
+
+from typing import Literal, NamedTuple, TypeAlias
+
+import msgspec
+
+from splitbrain.experiments.results.store.timeline import UserGroup
+
+Kind: TypeAlias = Literal["check", "lost", "doubled", "failed", "stale", "slow"]  # the gravest first
+Slot: TypeAlias = Literal["check", "lost", "doubled", "failed", "refused", "stale", "slow"]  # in the order of a cell
+Topic: TypeAlias = Literal[Slot, "outage"]  # of a phrase; `outage` is the time without answers
+OutageKind: TypeAlias = Literal["no_leader", "too_few_replicas", "no_server"]
+CauseKind: TypeAlias = Literal[OutageKind, "saturated", "silent_server", "starting", "lost_messages", "error"]
+SpanMs: TypeAlias = tuple[float, float]  # a beginning and an end, since the start of the run
+
+VERSION = 3  # of the rules for harms; a run with an earlier one is measured again when it is read
+WITH_TOTAL_OUTAGES = 2  # the first version that has `is_total`
+NO_ROW = 0  # the `row` of what follows no step; others count from 1, in the order of `Impact.rows`
+MOST_STEP_ROWS = 20
+LESS_THROUGHPUT = 0.9  # of the usual; a closed loop that keeps more shows its harm in its requests alone
+LOAD_CHANGE = "load change"  # the `fault` of a harm that follows a new phase of a workload
+TOO_FEW_REPLICAS = ("unavailable", "too-few-replicas")  # the errors by which a store names that cause
+DELIVERY = "delivery"  # the function of the users who wait for an acknowledged message to reach its consumer
+
+
+class Cause(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A recorded fact that held for most of a harm's requests."""
+
+    kind: CauseKind
+    service: str = ""  # only if the run has several
+    servers: tuple[str, ...] = ()  # those that were saturated, silent or starting
+    is_cut_off: bool = False  # of an outage's kind: only these users lack it, since a cut keeps them from the rest
+    error: str = ""  # of the kind `error`: the commonest one
+    timeout_ms: float | None = None  # of the kind `silent_server`: how long its clients wait
+    has_retry: bool = False  # and whether they send a request again
+    stalled_leaders: tuple[str, ...] = ()  # as in `Outage`
+    has_slow_start: bool = False  # many of the other requests failed because a server was still starting
+
+
+class Reply(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What an HTTP server answered."""
+
+    status: int
+    body: str = ""  # the beginning of the run's first such reply
+
+
+class FirstReply(NamedTuple):
+    """The first reply with some status that a client node of some users got."""
+
+    users: UserGroup
+    error: str | None  # of its operation
+    reply: Reply
+
+
+class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One way in which some users fared worse than without the fault."""
+
+    kind: Kind
+    users: tuple[UserGroup, ...]  # each group that it hit; none for a check
+    share: float | None  # of their requests that were due in `spans_ms`; in a closed loop, of their time
+    length_ms: float | None  # of all spans together
+    spans_ms: tuple[SpanMs, ...]  # when it was
+    cause: Cause | None
+    fault: str = ""  # the step of the schedule that last began or ended before it: its name, or else its kind
+    count: int = 0  # the harmed requests, or the lost or doubled items
+    usual_share: float = 0.0
+    traffic_share: float = 1.0  # of the run's requests, those that its users send
+    is_throughout: bool = False  # it lasted about as long as the faults
+    is_after_heal: bool = False  # it came only when no fault was active any more
+    lasts_to_end: bool = False  # the run ended before these users recovered, so the length is a lower bound
+    refused: int = 0  # of `failed`: the requests that a service refused
+    refusal: str = ""  # and its commonest reason
+    wait_ms: float | None = None  # of `slow`: the median of the harmed requests
+    wait_range_ms: tuple[float, float] | None = None  # the lowest and the highest such median of a group
+    longest_wait_ms: float | None = None
+    usual_wait_ms: float | None = None
+    throughput_ops_s: float | None = None  # in a closed loop: the answers that these users got in `spans_ms`
+    usual_throughput_ops_s: float | None = None
+    check: str = ""  # of `check`: its name
+    anomaly: str = ""  # and why it failed
+    is_expected: bool = False  # and whether the file expects or allows that
+    item: str = "write"  # of `lost` and `doubled`: what is counted
+    lacking: tuple[str, ...] = ()  # only in earlier releases: the servers without them, if others had them
+    is_unknown: bool = False  # the run can't tell, as when no final read succeeded or requests were too few
+    reply: Reply | None = None  # of `failed`: the commonest; of `lost` and `stale`: a 404, if every read got that
+    replied: int = 0  # of `failed`: the requests that got its status
+    is_total: bool = False  # these users got no answer in `spans_ms`; it is `slow` if all waited that out
+    slow_from_ms: tuple[float | None, ...] = ()  # for each of `users`, the latency from which an answer belongs to it
+    is_overwritten: bool = False  # of `lost`: by a concurrent write, in a store that keeps the last one by design
+    is_lower_bound: bool = False  # of `lost`: later writes may hide more
+    waited: int = 0  # of a total outage with failures: the other requests, which were answered after it
+    mean_wait_ms: float | None = None  # of `slow`
+    row: int = NO_ROW  # that in which it began
+    follows_heal: bool = False  # it began when the faults of that row had been healed, whatever others remained
+
+    @property
+    def slot(self) -> Slot:
+        """Its kind, with refusals apart from other failures."""
+        return "refused" if self.refused and self.refused == self.count else self.kind
+
+
+class AsUsual(msgspec.Struct, frozen=True, kw_only=True):
+    """The failed, refused or stale requests after a step that are in no harm, since as many are without a fault."""
+
+    slot: Slot
+    fault: str  # as in `Harm`
+    count: int
+    row: int = NO_ROW
+
+
+class Ongoing(msgspec.Struct, frozen=True, kw_only=True):
+    """The harms of one topic that began in earlier rows, and are counted there, during the time of a later row."""
+
+    row: int
+    from_rows: tuple[int, ...]
+    topic: Topic
+    users: tuple[UserGroup, ...]
+    length_ms: float
+    prolonged_ms: float  # of that, the time in which the earlier faults were healed, and the row's were in force
+    is_milder: bool  # than before the step
+    is_over: bool = False  # it lasted from the step on, and then did not come back in the row's time
+
+
+class LateTime(msgspec.Struct, frozen=True, kw_only=True):
+    """A time in which the machine's lag can explain what users saw, so that it is no harm of the system."""
+
+    span_ms: SpanMs
+    failed: int = 0  # requests, with the refused ones
+    row: int = NO_ROW
+
+
+class InjectedStep(NamedTuple):
+    key: str  # in the plan; its name, if it stands for all steps of that name
+    name: str  # as the `fault` of a harm
+    labels: tuple[str, ...] = ()  # of its first injections, as in `FaultSteps`
+
+
+class StepRow(msgspec.Struct, frozen=True, kw_only=True):
+    """Steps that began together, once or several times."""
+
+    steps: tuple[InjectedStep, ...]
+    in_force: tuple[str, ...] = ()  # the keys of the earlier steps that were not yet healed at any of these times
+    begin_ms: float  # the first of them
+    has_requests: bool = True  # false: all workloads paused while its faults were in force
+
+
+class HarmSums(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """For each possible cell, its harms of each kind measured as one. `experiments.harms.sums` has the rules."""
+
+    start: tuple[Harm, ...] = ()
+    usual: tuple[Harm, ...] = ()
+    whole: tuple[Harm, ...] = ()  # of all rows together
+    by_row: tuple[Harm, ...] = ()
+
+
+class Outage(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The cluster's own time: when a service could not work, whatever its clients did."""
+
+    kind: OutageKind
+    length_ms: float
+    spans_ms: tuple[SpanMs, ...]
+    service: str = ""  # only if the run has several
+    fault: str = ""  # as in `Harm`
+    row: int = NO_ROW
+    is_failover: bool = False  # of `no_leader`: one span, which began with a fault and ended with a new leader
+    lasts_to_end: bool = False
+    is_of_some_keys: bool = False  # of `too_few_replicas`: other keys had theirs, at least for a part of its time
+    stalled_leaders: tuple[str, ...] = ()  # of `no_leader`: they kept their role throughout, but could not write
+
+    @property
+    def cause(self) -> Cause:
+        return Cause(kind=self.kind, service=self.service, stalled_leaders=self.stalled_leaders)
+
+
+class Exit(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The times that a real server ended by itself with one status, after one step."""
+
+    server: str
+    status: int  # negative for a signal
+    count: int
+    at_ms: float  # of the first
+    line: str = ""  # of its output, which most likely says why
+    fault: str = ""  # as in `Harm`; empty before the first
+    row: int = NO_ROW
+    has_restart: bool = True  # whether the setting `restart` applied to it
+
+    @property
+    def is_before_run(self) -> bool:
+        return self.at_ms <= 0
+
+
+class FirstStartLoss(msgspec.Struct, frozen=True, kw_only=True):
+    """A loss of power that dropped files which a real server had written before the run."""
+
+    server: str
+    files: str  # the first few, and how many others
+    row: int
+
+
+def exits_by_key(exits: tuple[Exit, ...]) -> dict[str, tuple[Exit, ...]]:
+    """For `--json`, where `exits` has only those during the run to which `restart` applied."""
+    restarted = tuple(ended for ended in exits if ended.has_restart and not ended.is_before_run)
+    others = tuple(ended for ended in exits if ended not in restarted)
+    return {"exits": restarted} | ({"other_exits": others} if others else {})
+
+
+class Impact(msgspec.Struct, frozen=True, kw_only=True):
+    """All that views say about a run's users."""
+
+    users: tuple[UserGroup, ...] = ()  # all groups, harmed or not
+    harms: tuple[Harm, ...] = ()  # what the faults added, the worst first
+    outages: tuple[Outage, ...] = ()
+    usual_harms: tuple[Harm, ...] = ()  # what is wrong without faults
+    usual_waits_ms: tuple[tuple[UserGroup, float], ...] = ()  # each group's median without faults
+    usual_throughputs_ops_s: dict[str, float] = {}  # by closed loop
+    rows: tuple[StepRow, ...] = ()  # in order of time
+    disturbed_from_ms: float | None = None  # the time of the first of them
+    has_all_writes: bool = False  # final reads show that no write was lost
+    is_against_calm: bool = False  # or else against the time before the faults
+    exits: tuple[Exit, ...] = ()  # except those that the calm run has too
+    start_harms: tuple[Harm, ...] = ()  # after the warm-up, but before the cluster's first answer
+    as_usual: tuple[AsUsual, ...] = ()
+    checks_losses: bool = True  # false: clients wrote, and neither final reads nor a check would show a loss
+    proven_remnants: dict[str, int] = {}  # if final reads differ: how many of a metric such as `resurrected` are no lag
+    ongoing: tuple[Ongoing, ...] = ()
+    sums: HarmSums = HarmSums()
+    machine_late: tuple[LateTime, ...] = ()  # in order of time
+    lag_factors: dict[str, float] = {}  # by metric, the most by which the machine's lag has multiplied it
+    first_start_losses: tuple[FirstStartLoss, ...] = ()
+    version: int = 1
+
+    @property
+    def all_sums(self) -> tuple[Harm, ...]:
+        """Those for one cell with both the usual harms and the others. A kind that both have has none."""
+        in_both = {harm.slot for harm in self.usual_harms} & {harm.slot for harm in self.harms}
+        return tuple(harm for harm in (*self.sums.usual, *self.sums.whole) if harm.slot not in in_both)

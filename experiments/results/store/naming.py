@@ -1,0 +1,236 @@
+"""Resolves names of runs and groups: a folder, an id, a unique prefix, a tag, `@last~1`, `@last-group`, `NAME~1`."""
+
+import re
+from collections.abc import Callable, Iterable, Sequence
+from difflib import get_close_matches
+from os.path import isfile
+from pathlib import Path
+from typing import TypeVar
+
+from splitbrain.experiments.define.scenario import SCENARIO
+from splitbrain.experiments.results.store.description import PLAN, is_run_folder
+from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.folder import StoredRun, open_run
+from splitbrain.experiments.results.store.index import LOCK, Entry, entries, entry_of, locked
+
+SHOWN = 5  # most names listed in an error
+T = TypeVar("T")
+
+
+def find_run(store: Path, name: str) -> StoredRun:
+    """Open the run that a name refers to.
+
+    Raises: StoreError if it matches no run or several; the message lists candidates.
+    """
+    return open_run(_folder(store, name))
+
+
+def _folder(store: Path, name: str) -> Path:
+    path = Path(name)
+    path = path.parent if path.name == PLAN else path
+    if is_run_folder(path):
+        return path
+    stored = entries(store)
+    if name.startswith("@"):
+        return store / _last(store, stored, name).folder
+    matches = _named(stored, name) or _earlier_group(store, stored, name)
+    if len(matches) == 1:
+        return store / matches[0].folder
+    if matches:
+        raise StoreError(f"{name!r} names {len(matches)} runs: {some(entry.folder for entry in reversed(matches))}")
+    raise _unknown(name, [spelling for entry in stored for spelling in (entry.folder, _id(entry), *entry.tags)], store)
+
+
+def find_group(store: Path, name: str) -> list[StoredRun]:
+    """The runs of a group or with a tag, in the order in which they ran. The name of a run gives that run alone.
+
+    Raises: StoreError if the name matches nothing, or is ambiguous.
+    """
+    return [_open(store, entry) for entry in group_entries(store, name)] or [find_run(store, name)]
+
+
+def find_entries(store: Path, name: str) -> dict[Path, Entry]:
+    """The folders that `find_group` would open, with their index entries; they may be damaged. Raises StoreError.
+
+    They are to be removed, so a sweep's id first means the group that is listed under it.
+    """
+    if group := [entry for entry in entries(store) if name and entry.group == name] or group_entries(store, name):
+        return {store.absolute() / entry.folder: entry for entry in group}
+    folder = _folder(store, name).absolute()
+    entry = entry_of(str(folder))
+    if entry.problem and not entry.run and not (folder / LOCK).exists():
+        raise StoreError(entry.problem)  # nothing shows that it is a run: other programs write a plan.json too
+    if entry.state == "cut off" and locked(folder / LOCK):
+        entry.state = "running"
+    return {folder: entry}
+
+
+def find_runs(store: Path, name: str) -> list[StoredRun]:
+    """Like `find_group`, for read-only commands, in which an experiment's name refers to its latest group.
+
+    Raises: StoreError if the name matches nothing, or more than one run or group.
+    """
+    if is_run_folder(Path(name)):
+        return find_group(store, name)
+    stored = entries(store)
+    groups = groups_by_experiment(stored).get(name)
+    if not groups or _has_exact_match(stored, name):
+        return find_group(store, name)
+    return [_open(store, entry) for entry in stored if entry.group == groups[-1]]
+
+
+def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:
+    """The groups of each experiment that `NAME~N` counts, back from the last: all but the reruns of some cells."""
+    return {experiment: _without_reruns(groups) for experiment, groups in all_groups(stored).items()}
+
+
+def all_groups(stored: Iterable[Entry]) -> dict[str, list[list[Entry]]]:
+    """The runs of each group of each experiment. The group with the latest run comes first."""
+    groups: dict[str, dict[str, list[Entry]]] = {}
+    for entry in reversed(list(stored)):
+        if entry.group:
+            groups.setdefault(entry.experiment, {}).setdefault(entry.group, []).append(entry)
+    return {experiment: list(by_id.values()) for experiment, by_id in groups.items()}
+
+
+def _without_reruns(newest_first: Sequence[Sequence[Entry]]) -> list[str]:
+    """The ids, oldest first. A rerun has only some cells of the next group, of which an earlier group has more.
+
+    A table that lacks cells because it lost runs is no rerun, so that a gate still reports the loss.
+    """
+    readable = [[entry for entry in runs if entry.state != "unreadable"] for runs in newest_first]
+    cells = [{(entry.variant, str(entry.matrix.get(SCENARIO))) for entry in runs} for runs in readable]
+    sizes = [max(entry.group_size for entry in runs) for runs in newest_first]
+    kept = [0]
+    for index, own in enumerate(cells[1:], 1):
+        later = cells[kept[-1]]
+        is_cut_off = len(readable[index]) < sizes[index] and sizes[index] >= sizes[kept[-1]]
+        is_part = bool(own) and own < later and not is_cut_off
+        if not (is_part and any(len(earlier & later) > len(own) for earlier in cells[index + 1 :])):
+            kept.append(index)
+    return [newest_first[index][0].group for index in reversed(kept)]
+
+
+def steps_back(name: str) -> tuple[str, int]:
+    """Split `NAME~N`. Any other name has 0 steps."""
+    back = re.fullmatch(r"(.+)~(\d{1,9})", name)
+    return (back[1], int(back[2])) if back else (name, 0)
+
+
+def name_of_previous(store: Path, name: str) -> str | None:
+    """The name of the group before an experiment's `NAME` or `NAME~N`; None if it has none, or for any other name."""
+    stored, (experiment, steps) = entries(store), steps_back(name)
+    if is_run_folder(Path(name)) or _has_exact_match(stored, name):
+        return None
+    return f"{experiment}~{steps + 1}" if steps + 1 < len(groups_by_experiment(stored).get(experiment, ())) else None
+
+
+def _earlier_group(store: Path, stored: Sequence[Entry], name: str) -> list[Entry]:
+    """The runs of an experiment's `NAME~N`; none for any other name. Raises StoreError if it has too few groups."""
+    experiment, steps = steps_back(name)
+    if experiment == name or not (groups := groups_by_experiment(stored).get(experiment)):
+        return []
+    group = _from_end(groups, steps, store=store, kind=f"{experiment} group", describe=str)
+    return [entry for entry in stored if entry.group == group]
+
+
+def _has_exact_match(stored: Sequence[Entry], name: str) -> bool:
+    """Whether a run or a group has exactly this name or tag."""
+    return any(name in (entry.folder, _id(entry), entry.group, *entry.tags) for entry in stored)
+
+
+def group_entries(store: Path, name: str) -> list[Entry]:
+    """The index entries of a group's runs, or of the runs with a tag; empty if the name can only be a run's.
+
+    Raises: StoreError if the name matches more than one group.
+    """
+    from splitbrain.experiments.results.store.groups import sweep_of  # lazy: a plain run names no group
+
+    if is_run_folder(Path(name)):
+        return []
+    stored = entries(store)
+    groups = groups_in_order(stored)
+    back = re.fullmatch(r"@last-group(?:~(\d{1,9}))?", name)
+    if back:
+        group = _from_end(groups, int(back[1] or 0), store=store, kind="group", describe=str)
+        return [entry for entry in stored if entry.group == group]
+    tagged = [entry for entry in stored if name in entry.tags]
+    if tagged and name not in groups:
+        return tagged
+    newest = {sweep_of(group) or group: group for group in groups}  # a sweep's id means its newest group
+    exact = newest.get(name, name)
+    matches = [exact] if exact in groups else [group for key, group in newest.items() if name and key.startswith(name)]
+    if len(matches) > 1:
+        raise StoreError(f"{name!r} names {len(matches)} groups: {some(reversed(matches))}")
+    return [entry for entry in stored if [entry.group] == matches] or _earlier_group(store, stored, name)
+
+
+def groups_in_order(stored: Sequence[Entry]) -> list[str]:
+    """The ids of the groups by their latest run, so that a group becomes the last when it is continued."""
+    return list(dict.fromkeys(entry.group for entry in reversed(stored) if entry.group))[::-1]
+
+
+def _named(stored: Sequence[Entry], name: str) -> list[Entry]:
+    """The runs with this folder or id, or else with this tag, or else whose folder or id has this prefix."""
+    exact = [entry for entry in stored if name in (entry.folder, _id(entry))]
+    tagged = [entry for entry in stored if name in entry.tags]
+    return exact or tagged or [entry for entry in stored if name and _has_prefix(entry, name)]
+
+
+def _has_prefix(entry: Entry, name: str) -> bool:
+    return entry.folder.startswith(name) or _id(entry).startswith(name)
+
+
+def _open(store: Path, entry: Entry) -> StoredRun:
+    return open_run(store / entry.folder)
+
+
+def _last(store: Path, stored: Sequence[Entry], name: str) -> Entry:
+    """Resolve `@last`, `@last~N`, or `@last-group` if that group has a single run."""
+    if name.startswith("@last-group"):
+        group = group_entries(store, name)
+        if len(group) > 1:
+            raise StoreError(f"{name} names a group of {len(group)} runs: {some(entry.folder for entry in group)}")
+        if group:
+            return group[0]
+    back = re.fullmatch(r"@last(?:~(\d{1,9}))?", name)
+    if back is None:
+        raise StoreError(f"{name!r} names no run; write @last, @last~1, @last~2, ... or @last-group")
+    dated = [entry for entry in stored if entry.run]  # includes damaged runs, or `@last` would refer to another run
+    return _from_end(dated, int(back[1] or 0), store=store, kind="run", describe=lambda entry: entry.folder)
+
+
+def _from_end(items: Sequence[T], steps: int, *, store: Path, kind: str, describe: Callable[[T], str]) -> T:
+    """The item `steps` before the last one."""
+    if not items:
+        raise StoreError(f"there is no {kind} in {looked_in(store)}; `splitbrain run FILE` makes one")
+    if steps >= len(items):
+        raise StoreError(f"{store} holds {len(items)} {kind}(s); the first of them is {describe(items[0])}")
+    return items[-1 - steps]
+
+
+def _unknown(name: str, names: Sequence[str], store: Path) -> StoreError:
+    if isfile(name):
+        return StoreError(f"{name!r} is a file and no run; `splitbrain run {name}` makes one")
+    if not names:
+        return StoreError(f"{name!r} names no run: there is none in {looked_in(store)}")
+    near = get_close_matches(name, list(dict.fromkeys(names)), n=SHOWN, cutoff=0.5)
+    hint = f"; near: {', '.join(near)}" if near else "; `splitbrain list` shows what there is"
+    return StoreError(f"{name!r} names no run in {store.absolute()}{hint}")
+
+
+def looked_in(store: Path) -> str:
+    """The absolute path of an empty store, with a hint in case the runs are elsewhere."""
+    return f"{store.absolute()} (runs are stored where they were started; --store names another folder)"
+
+
+def some(names: Iterable[str]) -> str:
+    """Join the first few names for a message, and count the rest."""
+    listed = list(names)
+    more = f" and {len(listed) - SHOWN} more" if len(listed) > SHOWN else ""
+    return ", ".join(listed[:SHOWN]) + more
+
+
+def _id(entry: Entry) -> str:
+    """A run's short id. For an unreadable run it is taken from the end of its folder's name."""
+    return entry.run or entry.folder.rpartition("-")[2]

@@ -1,0 +1,103 @@
+"""A run's provenance: its start time and group, and the versions, machine and commit that produced it."""
+
+import hashlib
+import os
+import platform
+import subprocess
+import sys
+from functools import cache
+from pathlib import Path
+
+import msgspec
+
+LIBRARIES = ("splitbrain", "msgspec", "msgpack", "numpy", "duckdb", "pyzmq", "ray")
+GIT_TIMEOUT_S = 5
+INSTALLED = ".dist-info"
+# Under version 1, two copies of a request could get contradicting answers. Invariants were not checked if messages
+# were recorded, or if the file named only those of one service. Some metrics had other definitions.
+ENGINE = 2
+SOURCE_SUFFIXES = (".py", ".pyx", ".pxd", ".yaml", ".json", ".csv")
+HEAD = "# branch.oid "  # prefix of the commit in the output of `git status`
+
+
+class Origin(msgspec.Struct, frozen=True, kw_only=True):
+    """Stored in `plan.json` beside the plan's own fields."""
+
+    run: str  # the short id
+    group: str  # shared by the runs that one command started
+    group_size: int = 0  # how many runs that command planned; 0: not known
+    created_ns: int  # since 1970
+    versions: dict[str, str] = {}
+    machine: dict[str, str | int] = {}
+    commit: str | None = None  # of the code; ends in "-dirty" if the tree was changed
+    engine: int = 1  # the version of the engine that ran it: see ENGINE
+    checksums: bool = False  # whether the folder was created with checksums, so that their loss is noticed
+    sources: str = ""  # see `sources_hash`; "": not known
+
+    def environment(self) -> dict[str, str | int]:
+        """The versions and the machine, by dotted path."""
+        versions = {f"versions.{name}": version for name, version in self.versions.items()}
+        return versions | {f"machine.{name}": value for name, value in self.machine.items()}
+
+
+@cache
+def versions() -> dict[str, str]:
+    """Python's version, and those of the libraries that are installed.
+
+    The versions come from the folder names, NAME-VERSION.dist-info; reading the metadata takes a hundred times as long.
+    """
+    installed: dict[str, str] = {}
+    for folder in filter(os.path.isdir, sys.path):
+        parts = (name.removesuffix(INSTALLED).partition("-") for name in os.listdir(folder) if INSTALLED in name)
+        installed = {
+            name.lower(): version for name, _, version in parts
+        } | installed  # the first on the path is the one imported
+    libraries = {name: installed[name] for name in LIBRARIES if name in installed}
+    return {"python": platform.python_version()} | libraries
+
+
+@cache
+def machine() -> dict[str, str | int]:
+    """A description of this machine. Its name is left out, since run folders get shared."""
+    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    return {
+        "system": f"{platform.system()} {platform.release()}",
+        "architecture": platform.machine(),
+        "cpus": os.cpu_count() or 1,
+        "memory_bytes": memory,
+    }
+
+
+@cache
+def sources_hash() -> str:
+    """A hash of splitbrain's code and data. Unlike the commit, it is always known, and covers uncommitted edits."""
+    package, digest = str(Path(__file__).parents[3]), hashlib.sha256()
+    for folder, inner, names in os.walk(package, followlinks=True):
+        inner[:] = sorted(name for name in inner if name != "__pycache__")
+        for name in sorted(names):
+            if name.endswith(SOURCE_SUFFIXES) and not name.startswith("."):
+                with open(f"{folder}/{name}", "rb", buffering=0) as file:
+                    digest.update(os.fsencode(f"\0{folder.removeprefix(package)}/{name}\0") + file.read())
+    return digest.hexdigest()[:16]
+
+
+@cache
+def commit() -> str | None:
+    """The git commit of splitbrain's code; None if that is not known.
+
+    In a checkout this runs git. An installed package has a file with the commit it was built from, because any
+    repository around it is the user's.
+    """
+    checkout = Path(__file__).resolve().parents[3]
+    if not (checkout / ".git").exists():
+        stamp = Path(__file__).parents[3] / "commit.txt"
+        return (stamp.read_text().strip() or None) if stamp.exists() else None
+    command = ["git", "--no-optional-locks", "status", "--porcelain=v2", "--branch", "--untracked-files=no"]
+    try:
+        done = subprocess.run(command, cwd=checkout, capture_output=True, text=True, timeout=GIT_TIMEOUT_S, check=True)
+    except (OSError, subprocess.SubprocessError):
+        return None
+    lines = done.stdout.splitlines()
+    sha = next((line.removeprefix(HEAD) for line in lines if line.startswith(HEAD)), "")
+    dirty = "-dirty" if any(not line.startswith("#") for line in lines) else ""
+    return f"{sha}{dirty}" if sha.isalnum() else None

@@ -1,0 +1,27 @@
+"""Runs that another release has recorded, whose definitions of metrics may differ."""
+
+from math import isfinite
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.results.store import StoredRun, load_recording
+from splitbrain.experiments.results.store.origin import ENGINE, versions
+
+
+def this_release() -> tuple[str | None, int]:
+    """The version and the engine that record runs now."""
+    return versions().get("splitbrain"), ENGINE
+
+
+def release_of(run: StoredRun) -> tuple[str | None, int]:
+    """The version and the engine that recorded a run."""
+    return run.origin.versions.get("splitbrain"), run.origin.engine
+
+
+def measured_anew(run: StoredRun) -> StoredRun:
+    """A complete run with its metrics by today's definitions. Raises StoreError if it can't be read."""
+    assert run.summary is not None, "a complete run has one"
+    measured = measure(load_recording(run.path))
+    metrics = {name: value for name, value in measured.items() if value is not None and isfinite(value)}
+    return replace(run, summary=replace(run.summary, metrics=metrics))

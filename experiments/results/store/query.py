@@ -1,0 +1,414 @@
+"""SQL over all runs of a store, with DuckDB tables in memory and views of the Parquet files. It only reads the store.
+
+The files of other folders, the network and every statement but one SELECT are refused, so a query that came from
+somewhere else can harm nothing.
+"""
+
+import errno
+import os
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar
+
+import duckdb
+import msgspec
+
+from splitbrain.cluster.whole_files import draft_of_output
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.recording import parquet
+from splitbrain.experiments.measure.recording.stored_values import to_json
+from splitbrain.experiments.results.store import tables
+from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
+from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.results.store.record_files import RecordFiles, Warn, with_unique_ids
+from splitbrain.experiments.results.store.views import EXAMPLES, METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
+from splitbrain.experiments.text.decoding import is_deeper
+
+FILES = {"history": tables.HISTORY, "events": tables.EVENTS, "seconds": tables.METRICS}
+OF_THE_QUERY = (
+    duckdb.ParserException,
+    duckdb.BinderException,
+    duckdb.CatalogException,
+    duckdb.PermissionException,
+    duckdb.ConversionException,
+    duckdb.OutOfRangeException,
+    duckdb.OutOfMemoryException,
+)
+"""Errors that come from the query, not from a broken file."""
+NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
+POLL_S = 0.05
+MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
+T = TypeVar("T")
+Flags: TypeAlias = Mapping[str, Mapping[str, bool | None]]  # further columns of `runs`, with their values by folder
+LISTS_TABLES = re.compile(
+    r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE
+)  # queries that list the tables
+
+
+class QueryError(Exception):
+    """A query that DuckDB refuses, or that is not a SELECT. The message says what is wrong and what exists."""
+
+
+class QueryScope(NamedTuple):
+    """The store and the runs that a query reads."""
+
+    store: Path
+    runs: Sequence[Entry]  # their ids are unique
+    files: RecordFiles
+    warn: Warn  # called for each run or file that is left out
+    flags: Flags = {}
+
+
+def silently(_: str) -> None:
+    """A `Warn` that ignores the warning."""
+
+
+class Rows(NamedTuple):
+    """The result of a query."""
+
+    columns: list[str]
+    kinds: list[str]  # DuckDB's names of the types
+    rows: list[tuple[Any, ...]]
+
+
+def query(
+    store: Path,
+    sql: str,
+    *,
+    runs: Sequence[Entry] | None = None,
+    warn: Warn = silently,
+    left_out: Warn | None = None,
+    flags: Flags | None = None,
+) -> Rows:
+    """Run a query over a store.
+
+    Args:
+        sql: one SELECT.
+        runs: the runs to include; None: all.
+        warn: called with each warning, such as what the result leaves out and why.
+        left_out: called in place of `warn` for each run or file that is left out.
+
+    Raises: QueryError for an invalid query, StoreError for a store that can't be read.
+    """
+
+    def rows(connection: duckdb.DuckDBPyConnection) -> Rows:
+        cursor = connection.execute(sql)
+        described = cursor.description or []
+        return Rows([column[0] for column in described], [str(column[1]) for column in described], cursor.fetchall())
+
+    return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn, flags=flags)
+
+
+FORMULA = r"'^[=+\-@\t\r]'"
+CONTROL_CHARACTERS = r"'[\x00-\x08\x0b-\x1f]'"
+
+
+def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> str:
+    """Wrap a query so that each string that a spreadsheet would take for a formula gets a leading apostrophe.
+
+    Strings with terminal control characters are written as JSON. A warning counts both.
+    """
+    selected, changed = [], []
+    for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
+        is_formula = f"regexp_matches(#{number}, {FORMULA}) AND TRY_CAST(#{number} AS DOUBLE) IS NULL"
+        has_control = f"regexp_matches(#{number}::VARCHAR, {CONTROL_CHARACTERS})"
+        plain = f"if({is_formula}, chr(39) || #{number}, #{number})" if kind == "VARCHAR" else f"#{number}::VARCHAR"
+        guarded = f"if({has_control}, to_json(#{number})::VARCHAR, {plain})"
+        selected.append(f"{guarded if 'VARCHAR' in kind else f'#{number}'} AS {_name(name)}")
+        if "VARCHAR" in kind:
+            changed.append(f"count(*) FILTER ({guarded} != #{number}::VARCHAR)")
+    counts = connection.execute(f"SELECT {', '.join(changed)} FROM ({sql}\n)").fetchone() if changed else None
+    if count := sum(counts or ()):
+        warn(f"texts changed since they look like formulas or have control characters (Parquet keeps them): {count:,}")
+    return f"SELECT {', '.join(selected)} FROM ({sql}\n)"
+
+
+def _warn_of_doubles(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> None:
+    """Warn of columns that lose precision: Parquet has no 128-bit integers, the type of a sum of integers."""
+    for name, kind, *_ in connection.execute(f"DESCRIBE {sql}").fetchall():
+        if "HUGEINT" in kind:
+            warn(f"column {name} is written as DOUBLE, which rounds beyond 2^53; cast it to BIGINT or DECIMAL(38, 0)")
+
+
+def write(
+    store: Path,
+    sql: str,
+    out: Path,
+    *,
+    form: Literal["csv", "parquet"],
+    runs: Sequence[Entry],
+    warn: Warn = silently,
+    left_out: Warn | None = None,
+) -> int:
+    """Write a query's result to a file, atomically. Returns the number of rows.
+
+    Raises: QueryError, StoreError as `query` does, and OSError.
+    """
+    options = "FORMAT csv, HEADER" if form == "csv" else "FORMAT parquet, COMPRESSION zstd"
+    inner = sql.strip().rstrip(";")
+
+    def copied(connection: duckdb.DuckDBPyConnection) -> int:
+        if form == "parquet":
+            _warn_of_doubles(connection, inner, warn)
+        rows = _without_formulas(connection, inner, warn) if form == "csv" else inner
+        target = parquet.quoted(str(draft.resolve()))
+        try:
+            count = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
+        except duckdb.Error as error:
+            if draft.name not in str(error):
+                raise
+            number = next((code for code in NO_ROOM if os.strerror(code) in str(error)), None)  # DuckDB has no errno
+            raise (OSError(number, os.strerror(number)) if number else OSError(str(error))) from error
+        return int(count[0]) if count else 0
+
+    with draft_of_output(out) as draft:
+        return _run_query(store, sql, runs, copied, warn=warn, left_out=left_out or warn, may_write=draft)
+
+
+def _run_query(
+    store: Path,
+    sql: str,
+    runs: Sequence[Entry] | None,
+    execute: Callable[[duckdb.DuckDBPyConnection], T],
+    *,
+    warn: Warn,
+    left_out: Warn,
+    may_write: Path | None = None,
+    flags: Flags | None = None,
+) -> T:
+    """Call `execute` with a connection that has the query's tables. Files that can't be read are left out."""
+    rows = entries(store) if runs is None else runs
+    for broken in (entry for entry in rows if entry.state == "unreadable"):
+        left_out(broken.problem)
+    readable = with_unique_ids([entry for entry in rows if entry.state != "unreadable"], warn)
+    files = RecordFiles(store.resolve(), readable, left_out)
+    while True:
+        try:
+            with _sandboxed(sql, QueryScope(store, readable, files, left_out, flags or {}), may_write) as connection:
+                result = _interruptibly(execute, connection)
+                break
+        except QueryError as error:
+            if isinstance(error.__cause__, OF_THE_QUERY) or not files.leave_out_broken():
+                raise
+    for file, lacking in files.lacking.items():
+        remedy = "export --to edn and jsonl read the journals"
+        warn(f"{len(lacking):,} run(s) have no {file} yet, and so no rows: {some(lacking)}; {remedy}")
+    return result
+
+
+def _interruptibly(execute: Callable[[duckdb.DuckDBPyConnection], T], connection: duckdb.DuckDBPyConnection) -> T:
+    """Run a query in another thread: a thread that executes one may not notice Ctrl-C until the query ends."""
+    with ThreadPoolExecutor(1) as pool:
+        running = pool.submit(execute, connection)
+        try:
+            while not wait([running], POLL_S).done:
+                pass  # a signal that another thread received is handled only between waits
+            return running.result()
+        finally:
+            while not running.done():  # repeatedly, since each new statement clears the interrupt
+                connection.interrupt()
+                wait([running], POLL_S)
+
+
+@contextmanager
+def _sandboxed(sql: str, subject: QueryScope, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
+    """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
+    with duckdb.connect(config={"temp_directory": ""}) as connection:
+        if [str(statement.type) for statement in _statements(connection, sql)] != ["StatementType.SELECT"]:
+            raise QueryError(f"one SELECT is answered, and nothing else: {sql.strip()[:80] or 'there is none'}")
+        try:
+            _create_tables(connection, subject, sql, may_write)
+            yield connection
+        except duckdb.Error as error:
+            raise QueryError(_explained(error)) from error
+
+
+def _statements(connection: duckdb.DuckDBPyConnection, sql: str) -> list[Any]:
+    try:
+        text = sql.encode()
+    except UnicodeEncodeError as error:
+        raise QueryError(str(error)) from error
+    starts = (text[offset : offset + 1] for offset, kind in duckdb.tokenize(sql) if kind == duckdb.token_type.operator)
+    if is_deeper(b"".join(starts), MAX_DEPTH):
+        raise QueryError(f"the query's brackets are nested deeper than {MAX_DEPTH}")
+    try:
+        return list(connection.extract_statements(sql))
+    except duckdb.Error as error:
+        raise QueryError(_explained(error)) from error
+
+
+def _explained(error: duckdb.Error) -> str:
+    """DuckDB's message, with a list of the tables if one is missing."""
+    text = str(error).strip()
+    if "Table with name" in text:
+        head = text.splitlines()[0]
+        return f"{head} The tables are {', '.join(VIEWS)}; `splitbrain sql` shows their columns"
+    if "file system operations are disabled" in text:
+        return f"{text.splitlines()[0]}; a query reads the store's own tables alone: {', '.join(VIEWS)}"
+    return text
+
+
+def _create_tables(
+    connection: duckdb.DuckDBPyConnection, subject: QueryScope, sql: str, may_write: Path | None
+) -> None:
+    """Create the tables that a query names, then turn off external access and lock the configuration."""
+    words = set(VIEWS) if LISTS_TABLES.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
+    for name, make in TABLES.items():
+        if name in words:
+            _table(connection, name, *make(subject))
+    where = f"{subject.store.resolve()}/"
+    allowed = ", ".join(
+        map(parquet.quoted, (where, parquet.exactly(where)))
+    )  # DuckDB checks the glob pattern, then the files
+    connection.execute("SET autoinstall_known_extensions = false")
+    connection.execute("SET autoload_known_extensions = false")
+    connection.execute(f"SET allowed_directories = [{allowed}]")
+    if may_write is not None:
+        connection.execute(f"SET allowed_paths = [{parquet.quoted(str(may_write.resolve()))}]")
+    connection.execute("SET enable_external_access = false")
+    for name in FILES.keys() & words:
+        _view(connection, name, subject.files.paths(FILES[name]))
+    connection.execute("SET lock_configuration = true")
+
+
+def _table(
+    connection: duckdb.DuckDBPyConnection, name: str, kinds: dict[str, str], columns: dict[str, list[Any]]
+) -> None:
+    """Create a table from Python values; lists and mappings are passed as JSON."""
+    plain = {column: kind if kind in ("BIGINT", "DOUBLE", "BOOLEAN") else "VARCHAR" for column, kind in kinds.items()}
+    given = {column: tables.array(columns[column], plain[column]) for column in kinds}
+    cast = ", ".join(f"{_cast(column, plain[column], kind)} AS {_name(column)}" for column, kind in kinds.items())
+    connection.register("given", given)
+    connection.execute(f"CREATE TABLE {name} AS SELECT {cast} FROM given")
+    connection.unregister("given")
+
+
+def _cast(column: str, plain: str, kind: str) -> str:
+    value = f"CAST({_name(column)} AS {plain})"  # numpy gives no type for a column without values
+    if kind == "MAP(VARCHAR, VARCHAR)":
+        return f"CAST(CAST({value} AS JSON) AS {kind})"
+    if kind == "TIMESTAMP":
+        return f"make_timestamp_ns(CAST({value} AS BIGINT))::TIMESTAMP"
+    return value if kind == plain else f"CAST(CAST({value} AS JSON) AS {kind})"
+
+
+def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str]) -> None:
+    """Create a view over the same Parquet file of several runs, with a column for the run's id."""
+    columns = {column: kind for column, (kind, _) in VIEWS[name].columns.items() if column != "run"}
+    if not paths:
+        empty = ", ".join(f"NULL::{kind} AS {_name(column)}" for column, kind in {"run": "VARCHAR", **columns}.items())
+        connection.execute(f"CREATE VIEW {name} AS SELECT {empty} WHERE false")
+        return
+    connection.execute("CREATE SCHEMA IF NOT EXISTS files")  # a separate schema, hidden from SHOW TABLES
+    kinds = {"file": "VARCHAR", "run": "VARCHAR"}
+    _table(connection, f"files.{name}", kinds, {"file": [*paths], "run": [*paths.values()]})
+    source = parquet.files(paths, "filename = 'file', union_by_name = true")
+    rows = f"SELECT run, * EXCLUDE (file, run) FROM {source} JOIN files.{name} USING (file)"
+    connection.execute(f"CREATE VIEW {name} AS {rows} {tables.WITH_SERVER if name == 'history' else ''}")
+
+
+def _runs(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+    """The rows of `runs`, with a column for each metric."""
+    runs = subject.runs
+    columns: dict[str, list[Any]] = {
+        name: [getattr(entry, name) for entry in runs]
+        for name in RUNS
+        if name not in ("created", "duration_s", "params", "tags")
+    }
+    columns["created"] = [str(entry.created_ns) for entry in runs]
+    columns["duration_s"] = [entry.duration_ns / 1e9 for entry in runs]
+    columns["tags"] = [to_json(list(entry.tags)) for entry in runs]
+    columns["params"] = [to_json({path: str(value) for path, value in entry.params.items()}) for entry in runs]
+    kinds = {name: column.kind for name, column in RUNS.items()}
+    for metric in sorted({name for entry in runs for name in entry.metrics} - RUNS.keys()):
+        kinds[metric] = "DOUBLE"
+        columns[metric] = [entry.metrics.get(metric) for entry in runs]
+    for name, values in subject.flags.items():
+        kinds[name] = "BOOLEAN"
+        columns[name] = [values.get(entry.folder) for entry in runs]
+    return kinds, columns
+
+
+class _Verdict(msgspec.Struct):
+    valid: bool | str
+    reason: str = ""
+
+
+class _Expected(msgspec.Struct):
+    text: str
+    holds: bool | str
+    value: Any = None
+
+
+class _Summary(msgspec.Struct):
+    metrics: dict[str, float] = {}
+    verdicts: dict[str, _Verdict] = {}
+    expect: list[_Expected] = []
+
+
+def _summaries(subject: QueryScope) -> Iterator[tuple[str, _Summary]]:
+    for entry in subject.runs:
+        folder = subject.store / entry.folder
+        try:
+            if (summary := read_description(folder).summary) is not None:
+                yield entry.run, decoded(folder, SUMMARY, summary, _Summary)
+        except StoreError as error:
+            subject.warn(str(error))
+
+
+def _metrics(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+    rows = []
+    for run, summary in _summaries(subject):
+        for metric, value in summary.metrics.items():
+            name, labels = MetricName.parse(metric)
+            rows.append((run, metric, name, ",".join(map("=".join, labels)), value))
+    return _as_columns(METRICS, rows)
+
+
+def _verdicts(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+    rows = []
+    for run, summary in _summaries(subject):
+        rows += [
+            (run, "check", name, str(result.valid).lower(), result.reason) for name, result in summary.verdicts.items()
+        ]
+        rows += [
+            (run, "expect", result.text, str(result.holds).lower(), to_json(result.value)) for result in summary.expect
+        ]
+    return _as_columns(VERDICTS, rows)
+
+
+def _settings(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+    from splitbrain.experiments.define.plan.parameters import parameters_of
+    from splitbrain.experiments.results.store.folder import open_run
+
+    rows = []
+    for entry in subject.runs:
+        try:
+            run = open_run(subject.store / entry.folder)
+        except StoreError as error:  # removed a moment ago, or changed
+            subject.warn(str(error))
+            continue
+        settings = {**parameters_of(run.plan), **run.origin.environment()}
+        rows += [(entry.run, path, tables.json_text(value)) for path, value in settings.items()]
+    return _as_columns(SETTINGS, rows)
+
+
+def _as_columns(view: dict[str, Any], rows: Sequence[tuple[Any, ...]]) -> tuple[dict[str, str], dict[str, list[Any]]]:
+    kinds = {name: column.kind for name, column in view.items()}
+    return kinds, {name: [row[index] for row in rows] for index, name in enumerate(kinds)}
+
+
+Maker = Callable[[QueryScope], tuple[dict[str, str], dict[str, list[Any]]]]
+TABLES: dict[str, Maker] = {"runs": _runs, "metrics": _metrics, "verdicts": _verdicts, "settings": _settings}
+
+
+def _name(column: str) -> str:
+    return '"' + column.replace('"', '""') + '"'
+
+
+__all__ = ["EXAMPLES", "VIEWS", "QueryError", "Rows", "query"]

@@ -1,0 +1,1 @@
+"""Formats text for people, and decodes what they wrote. Nothing here knows what a run is."""

@@ -1,0 +1,112 @@
+"""The HTML page of a search: one bar per case across the trigger's sizes, legible on a phone."""
+
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.tools.capacity.tip.outcome import (
+    BACK,
+    GONE,
+    LATE,
+    MEANINGS,
+    UNSETTLED,
+    CaseResult,
+    Outcome,
+    is_round,
+    longest_text,
+)
+from splitbrain.experiments.views.report import verdicts
+from splitbrain.experiments.views.report.axes import Axis
+from splitbrain.experiments.views.report.charts import Key, key_entry
+from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.page import Page, Section
+from splitbrain.experiments.views.report.words import table
+
+BAR_PX = 18
+_COLOURS = {BACK: "--share-ok", LATE: "--share-info", UNSETTLED: "--faint", GONE: "--bad"}
+KEYS = (
+    *(Key("box", colour, MEANINGS[sign]) for sign, colour in _COLOURS.items()),
+    Key("point", "--ink", "back with a seed that is not back from a smaller size"),
+)
+ABOUT = (
+    "A service has recovered if, in the last part of a run, its clients get at least 90% of the timely answers that "
+    "they get without the trigger, with the same seed, and no group of them is still down. Each bar goes over all "
+    "sizes of the trigger, a tenth apart. A size that was tried has the colour of its worst seed; the others are blank."
+)
+
+
+def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
+    """The whole page."""
+    cases = outcome.cases
+    bars = [_bar(outcome, case) for case in cases]
+    seeds = [f"seed {seed}" for seed in outcome.seeds]
+    rows: list[list[Child]] = [[case.name, *_by_seed(outcome, case), longest_text(case)] for case in cases]
+    by_seed = table(["case", *seeds, "longest runs"], rows, figures=1)
+    sections = [
+        Section(
+            "map",
+            "Map",
+            h(
+                "div",
+                h("h2", "The size from which the service does not recover"),
+                h("p", ABOUT, cls="lead"),
+                h("p", [key_entry(key) for key in KEYS], cls="tip-keys"),
+                h("div", bars, _axis(outcome), cls="tips"),
+                verdicts.command_list(commands),
+            ),
+        ),
+        Section("seeds", "By seed", h("div", h("h2", "By seed"), by_seed)),
+    ]
+    facts = [outcome.trigger, f"seeds: {len(outcome.seeds)}", f"{counted(outcome.runs, 'run')} on the simulator"]
+    head = h(
+        "header",
+        h("div", [h("span", fact) for fact in facts], cls="eyebrow"),
+        h("h1", outcome.experiment, h("span", f" and its {outcome.fault}", cls="variant")),
+        _banner(outcome),
+        cls="head",
+    )
+    return Page(title=f"Tipping points of {outcome.experiment}", head=head, sections=sections, data={})
+
+
+def _banner(outcome: Outcome) -> Markup:
+    base, moved = outcome.cases[0], outcome.moved_most()
+    most = "; ".join(f"{case.name}: {outcome.words(case)}" for case in moved)
+    reasons = [h("p", f"Of the changes tried, it moves most with {most}.")] if moved else []
+    words, longest = outcome.words(base), longest_text(base)
+    if base.is_down:
+        return verdicts.banner("bad", "Down without a trigger", "Clients are not served even without it.", reasons)
+    if outcome.has_point(base):
+        summary = f"From a size of {words}, not by the end of runs of {longest}."
+        if base.is_rising:
+            return verdicts.banner("unsure", "Not recovered yet", f"{summary} The point rises with more time.", reasons)
+        return verdicts.banner("bad", "It does not recover", summary, reasons)
+    if base.is_late:
+        return verdicts.banner("unsure", "It recovers late", f"It {words}, within runs of {longest}.", reasons)
+    summary = f"It recovers from the {counted(len(base.worst()), 'size')} tried, of {len(outcome.sizes)} up to "
+    return verdicts.banner("ok", "No tipping point found", f"{summary}{outcome.sizes[-1]}.", reasons)
+
+
+def _bar(outcome: Outcome, case: CaseResult) -> Markup:
+    """One case: its name and tipping point as text, above a bar from the smallest size to the largest."""
+    x = Axis(0, len(outcome.sizes))
+    parts: list[Child] = [h("rect", width="100%", height=BAR_PX, cls="untried")]
+    for index, sign in case.worst().items():
+        title, fill = h("title", f"{outcome.size(index)}: {MEANINGS[sign]}"), f"fill:var({_COLOURS[sign]})"
+        parts.append(h("rect", title, x=x.percent(index), width=x.percent(1), height=BAR_PX, style=fill))
+    for index in case.exceptions():
+        title = h("title", f"recovers from {outcome.size(index)}")
+        parts.append(h("circle", title, cx=x.percent(index + 0.5), cy=BAR_PX / 2, r=4))
+    words = "; ".join((outcome.words(case), *outcome.remarks(case)))
+    svg = h("svg", parts, height=BAR_PX, role="img", aria_label=f"{case.name}: {words}")
+    return h("div", h("div", h("span", case.name), h("strong", words)), svg)
+
+
+def _by_seed(outcome: Outcome, case: CaseResult) -> list[str]:
+    if case.is_down:
+        return ["not searched"] * len(outcome.seeds)
+    late = "late from " if case.is_late else ""
+    return [(late if index < len(outcome.sizes) else "") + outcome.size(index) for index in case.places]
+
+
+def _axis(outcome: Outcome) -> Markup:
+    """The axis, with a label at each round size."""
+    x = Axis(0, len(outcome.sizes))
+    marks = [h("text", size, x=x.percent(index), y=12) for index, size in enumerate(outcome.sizes) if is_round(size)]
+    return h("svg", marks, height=BAR_PX, aria_hidden="true")

@@ -1,0 +1,7 @@
+"""Searches for a run that fails, and makes it small.
+
+hunt/            tries random fault schedules and seeds; its adversaries generate the faults
+explore/         tries every order of a small cluster's steps
+orders/          chooses which message, timer or restart comes next, for both
+counterexample/  shrinks a failing run, explains it, and saves it
+"""

@@ -1,0 +1,91 @@
+"""The pages of a run and of a group: those of `splitbrain report`, inside the shell."""
+
+from collections.abc import Sequence
+from functools import lru_cache
+
+from flask import Blueprint, Response, request
+
+from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.experiments.compare.design_table import LEAST_SIDES
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.tools.ui.layout import address, shell
+from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
+from splitbrain.experiments.tools.ui.rows import rows_named
+from splitbrain.experiments.tools.ui.served import served_entry, served_run
+from splitbrain.experiments.tools.ui.sweep import sweep_sections
+from splitbrain.experiments.views.report.bundle import stored_scene, with_runs
+from splitbrain.experiments.views.report.commands import run_commands
+from splitbrain.experiments.views.report.comparison_page import sides_of_group, sides_page
+from splitbrain.experiments.views.report.markup import Child, h, with_code
+from splitbrain.experiments.views.report.page import Page
+from splitbrain.experiments.views.report.run_page import run_page
+from splitbrain.experiments.views.report.survival_cells import MOST_SCENES
+from splitbrain.experiments.views.report.survival_page import survival_page
+
+routes = Blueprint("reports", __name__)
+_scene = lru_cache(maxsize=MOST_SCENES)(stored_scene)  # only complete runs are read
+
+
+@routes.get("/run")
+def run() -> Response:
+    """The page of one run."""
+    name = request.args.get("id", "")
+    entry, stored = served_entry(name), served_run(name)
+    with opened(stored) as source:
+        page = run_page(source, run_commands(source))
+    can_step = stored.plan.fabric == SIMULATOR and why_not_repeatable(stored.plan) is None
+    actions = (
+        [h("a", tag, href=address("/", tag=tag), cls="chip") for tag in entry.tags],
+        h("a", "Its group", href=address("/group", id=entry.group), cls="button") if entry.group_size != 1 else None,
+        h("a", "Step through it", href=address("/debug", run=name), cls="button primary") if can_step else None,
+    )
+    return in_shell(page, actions, [f"Note: {entry.note}"] if entry.note else [])
+
+
+@routes.get("/group")
+def group() -> Response:
+    """The page of the runs of one command."""
+    [row] = rows_named([request.args.get("id", "")])
+    readable = OpenedRuns(row.entries)
+    runs = readable.of(row.entries)
+    lost = lost_runs(runs)
+    sides = sides_of_group(runs, lost)
+    compare = h("a", "Choose the sides", href=address("/compare", pick=row.name), cls="button")
+    actions = h("a", "List its runs", href=address("/", of=row.name), cls="button"), compare if len(runs) > 1 else None
+    return sides_response(sides, readable, lost, actions)
+
+
+def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[str], actions: Child) -> Response:
+    """The page of some sides; with `save` in the address, as the file that `splitbrain report` writes."""
+    metrics = request.args.getlist("metric")
+    if "save" in request.args:
+        html = with_runs(sides, {}, lost=[*lost, *readable.left_out], metrics=metrics).html()
+        return Response(html, headers={"Content-Disposition": 'attachment; filename="comparison.html"'})
+    survival = survival_page(sides, {}, _scene, pages=readable.pages, lost=lost, metrics=metrics)
+    page = survival or _with_settings(sides, readable, lost, metrics)
+    query = {key: values for key, values in request.args.lists() if key != "token"}
+    save = h("a", "Save", href=address(request.path, **query | {"save": ["html"]}), download=True, cls="button primary")
+    return in_shell(page, (actions, save), [f"Left out: {reason}." for reason in readable.left_out])
+
+
+def _with_settings(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[str], metrics: Sequence[str]) -> Page:
+    """`sides_page` with a chart of any metric against any setting."""
+    page = sides_page(sides, {}, readable.drawn(sides), lost=lost, metrics=metrics)
+    place = 0 if len(sides) >= LEAST_SIDES else sum(section.anchor in ("strips", "time") for section in page.sections)
+    page.sections[place:place] = sweep_sections([run for side in sides for run in side.runs], readable)
+    return page
+
+
+def in_shell(page: Page, actions: Child, notes: Sequence[str]) -> Response:
+    """A report below a second bar, which has its sections and some actions."""
+    links = [h("a", section.title, href=f"#{section.anchor}") for section in page.sections]
+    body = (
+        h("div", h("nav", links, aria_label="Parts of this page"), h("div", actions, cls="actions"), cls="parts"),
+        page.head,
+        [h("p", with_code(note), cls="note caveat") for note in notes],
+        [h("section", section.body, id=section.anchor) for section in page.sections],
+    )
+    return shell(page.title, body, tab="Runs", data=page.data, files=[*page.files, "live.js", "charts.js"])

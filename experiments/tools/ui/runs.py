@@ -1,0 +1,74 @@
+"""The page of all runs, and their tags."""
+
+import msgspec
+from flask import Blueprint, Response, request
+
+from splitbrain.experiments.results.store.marks import tag
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.decoding import decode_json
+from splitbrain.experiments.tools.ui.layout import live, notice, shell
+from splitbrain.experiments.tools.ui.rows import rows_named
+from splitbrain.experiments.tools.ui.served import folder_of, one_at_a_time, served_entries, store
+from splitbrain.experiments.tools.ui.table import controls
+from splitbrain.experiments.tools.ui.table.best import best_panel
+from splitbrain.experiments.tools.ui.table.cells import drawn_table
+from splitbrain.experiments.tools.ui.table.listing import listing_of, matching_rows
+from splitbrain.experiments.views.report.markup import Markup, h
+from splitbrain.experiments.views.report.verdicts import command_list
+
+routes = Blueprint("runs", __name__)
+
+KEYS = "Keys: / filter, ↓ ↑ rows, Space choose, Enter open, c compare, t tag."
+
+
+class TagChange(msgspec.Struct, forbid_unknown_fields=True):
+    """A request to tag or untag the runs of some rows."""
+
+    rows: list[str]
+    add: tuple[str, ...] = ()
+    remove: tuple[str, ...] = ()
+
+
+@routes.get("/")
+@one_at_a_time()
+def table() -> Response:
+    """The runs of the store."""
+    if not served_entries():
+        return shell("Runs", _no_runs(), tab="Runs", files=["live.js"])
+    try:
+        rows, why_empty = matching_rows(), "No run matches."
+    except BadRequest as error:
+        rows, why_empty = [], str(error)
+    listing = listing_of(rows)
+    results = (best_panel(listing), drawn_table(listing)) if rows else h("p", why_empty, cls="empty", role="alert")
+    body = (
+        controls.heading(listing),
+        controls.filter_bar(listing),
+        controls.chosen_bar(),
+        live("results", results),
+        h("p", KEYS, cls="note keys"),
+    )
+    return shell("Runs", body, tab="Runs", files=["table.css", "live.js", "table.js"], wide=True)
+
+
+@routes.post("/api/tags")
+def change_tags() -> dict[str, int]:
+    """Add or remove tags, and answer with the number of runs."""
+    try:
+        change = decode_json(request.get_data(), TagChange)
+    except (msgspec.DecodeError, UnicodeError) as error:
+        raise BadRequest(f"this is no change of tags: {error}") from error
+    folders = {folder_of(entry) for row in rows_named(change.rows) for entry in row.entries}
+    for folder in sorted(folders):
+        tag(folder, add=change.add, remove=change.remove)
+    return {"runs": len(folders)}
+
+
+def _no_runs() -> Markup:
+    commands = {
+        "Make two runs; they will appear here": "splitbrain run raft-vs-dynamo",
+        "Or serve another store": "splitbrain ui --store FOLDER",
+    }
+    text = f"`{store()}` {'has none' if store().exists() else 'does not exist'}."
+    findings = h("p", "What hunts find is under ", h("a", "Findings", href="/findings"), ".")
+    return h("div", live("no-runs"), notice("No runs yet", text, command_list(commands), findings))

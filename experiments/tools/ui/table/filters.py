@@ -1,0 +1,126 @@
+"""The filter of the table: words and comparisons, all of which must hold.
+
+raft -tag:old result:ok linearizable=passed nodes>=5 fsync=2ms latency_p99_ms<1.5s availability>=99%
+"""
+
+import operator
+import re
+from collections.abc import Callable, Collection, Iterable, Sequence
+from typing import Any, TypeAlias
+
+from splitbrain.experiments.define.spec.amounts import amount_of
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metrics import METRICS, metric_definition
+from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, UNKNOWN, result_word
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
+from splitbrain.experiments.tools.ui.results import RESULTS, result_of
+from splitbrain.experiments.tools.ui.run_settings import distinct, settings_of
+
+Test: TypeAlias = Callable[[Entry], bool]
+Texts: TypeAlias = Callable[[Entry], Iterable[str]]
+
+TERM = re.compile(r'(-?)(?:([\w.\[\]-]{1,200})\s*(<=|>=|!=|==|[<>=:])\s*)?("[^"]*"?|\S+|$)')
+ORDERS: dict[str, Callable[[Any, Any], bool]] = {
+    "<": operator.lt,
+    "<=": operator.le,
+    ">": operator.gt,
+    ">=": operator.ge,
+}
+ALIASES = {
+    "p50": "latency_p50_ms",
+    "p99": "latency_p99_ms",
+    "answered": "availability",
+    "throughput": "throughput_ops_s",
+}
+VERDICTS = {PASSED: PASSED, FAILED: FAILED, UNKNOWN: UNKNOWN, "valid": PASSED, "invalid": FAILED}
+FIELDS: dict[str, Texts] = {
+    "experiment": lambda entry: [entry.experiment],
+    "variant": lambda entry: [entry.variant or ""],
+    "result": lambda entry: [result, "not ok"] if (result := result_of(entry)) == "unknown" else [result],
+    "tag": lambda entry: entry.tags,
+    "group": lambda entry: [entry.group],
+    "fabric": lambda entry: [entry.fabric],
+    "seed": lambda entry: [str(entry.seed)],
+}
+
+
+def filtered(entries: Sequence[Entry], text: str) -> list[Entry]:
+    """The runs that pass a filter. Raises BadRequest."""
+    kept = list(entries)
+    for minus, name, sign, quoted in TERM.findall(text):
+        value = quoted.strip('"')
+        if value and (name or value.lower() != "and"):  # a comparison without a value is still being typed
+            test = _comparison(entries, name, ORDERS.get(sign, operator.eq), value) if name else _word(value.lower())
+            wanted = bool(minus) == (sign == "!=")
+            kept = [entry for entry in kept if test(entry) == wanted]
+    return kept
+
+
+def _word(word: str) -> Test:
+    def test(entry: Entry) -> bool:
+        texts = (entry.folder, entry.run, entry.experiment, entry.variant or "", entry.group, entry.note, *entry.tags)
+        return word in " ".join((*texts, *map(str, entry.params.values()))).lower() or word == result_of(entry)
+
+    return test
+
+
+def _comparison(entries: Sequence[Entry], name: str, compare: Callable[[Any, Any], bool], value: str) -> Test:
+    metric = name if any(name in entry.metrics for entry in entries) else ALIASES.get(name, name)
+    if name not in FIELDS and (metric in METRICS or any(metric in entry.metrics for entry in entries)):
+        limit = _limit(metric, value)
+        return lambda entry: metric in entry.metrics and compare(entry.metrics[metric], limit)
+    if name == "result":
+        value = _one_of(name, value, RESULTS)
+    elif name not in FIELDS and any(name in entry.verdicts for entry in entries):
+        value = VERDICTS[_one_of(name, value, VERDICTS)]
+    texts, wanted = FIELDS.get(name) or _check_or_setting(entries, name), amount_of(value)
+    if compare is operator.eq and (wanted is None or name in FIELDS):
+        return lambda entry: value.lower() in map(str.lower, texts(entry))
+    if wanted is None:
+        raise BadRequest(f"{name}: {value!r} is not an amount, such as 3, 20ms or 100/s")
+
+    def holds(text: str) -> bool:
+        amount = amount_of(text)
+        if amount and wanted[1] and amount[0] != wanted[0]:
+            raise BadRequest(f"{name} has values such as {text}; write {value} in such a unit")
+        return amount is not None and compare(amount[1], wanted[1])
+
+    return lambda entry: any(map(holds, texts(entry)))
+
+
+def _one_of(name: str, value: str, words: Collection[str]) -> str:
+    """Refuse a word that no run can have: an empty table would say that nothing failed."""
+    if value.lower() not in words:
+        listed = ", ".join(f'"{word}"' if " " in word else word for word in words)
+        raise BadRequest(f"{name} is never {value!r}; write one of {listed}")
+    return value.lower()
+
+
+def _limit(metric: str, text: str) -> float:
+    """An amount in the metric's own unit, which a bare number has already."""
+    reference = expect.Reference(None, metric, "")
+    try:
+        number = expect.quantity(text)
+    except ValueError as error:
+        raise BadRequest(f"{metric}: {text!r} is not an amount, such as 3, 20ms or 99%") from error
+    if number.unit and number.dimension != reference.dimension:
+        raise BadRequest(f"{metric} is not measured in {number.unit}")
+    if not number.unit and number.value > 1 and metric_definition(metric).unit == "share":
+        raise BadRequest(f"{metric} is a share; write {text}%")
+    return number.value / reference.in_base_units(1) if number.unit else number.value
+
+
+def _check_or_setting(entries: Sequence[Entry], name: str) -> Texts:
+    """A setting may be named by the end of its path; of several such paths, the shortest ones count."""
+    if any(name in entry.verdicts for entry in entries):
+        return lambda entry: [result_word(entry.verdicts[name])] if name in entry.verdicts else []
+    known = {path for entry in distinct(entries) for path in settings_of(entry)}
+    paths = [path for path in known if f".{path}".endswith(f".{name}")]
+    if not paths:
+        names = {*FIELDS, *(path.rpartition(".")[2] for path in known)}
+        names.update(*(entry.metrics | entry.verdicts for entry in distinct(entries)))
+        raise BadRequest(f"No run has a metric, check or setting {name!r}; {did_you_mean(name, sorted(names))}")
+    depth = min(path.count(".") for path in paths)
+    return lambda entry: [settings_of(entry).get(path, "") for path in paths if path.count(".") == depth]

@@ -1,0 +1,8 @@
+"""Output for people and for other programs. Views lay out results, and decide nothing.
+
+terminal/   the screens of `run` and `show`, and how all commands print
+notebook/   data frames and plots
+report/     self-contained HTML pages and their charts
+exporters/  the formats of other tools: Prometheus, Grafana, traces and more
+reference/  the texts of `splitbrain explain`, and the generator of the manual's reference
+"""

@@ -1,0 +1,4 @@
+"""Exports recorded and running experiments in the formats of other tools. For Prometheus,
+`scrape.py` serves a run's counts and `openmetrics.py` writes them. For traces read `spans.py` first; `chrome_trace.py`
+writes them for Perfetto and `otlp.py` for OpenTelemetry. `grafana/` pushes dashboards.
+"""

@@ -1,0 +1,71 @@
+"""Write the pages of docs/reference/ from the code, and the output that other pages show of commands.
+
+`python -m splitbrain.experiments.views.reference.documents` writes them; a test fails when they are out of date.
+"""
+
+from importlib import import_module
+from pathlib import Path
+
+from splitbrain.experiments.views.reference.markup import fill_page
+from splitbrain.experiments.views.reference.samples import with_current_output
+
+DOCS = Path(__file__).resolve().parents[3] / "docs"
+_PAGES = (*DOCS.parent.glob("README.md"), *sorted(DOCS.rglob("*.md")))
+SAMPLED = tuple(page for page in _PAGES if "```console" in page.read_text(encoding="utf-8"))
+"""Pages that show commands with what they print."""
+
+_WRITERS = {
+    "api": "views.reference.api:api_md",
+    "appendix/adversaries": "cli.manual_pages:adversaries_md",
+    "appendix/mutants": "views.reference.name_pages:mutants_md",
+    "appendix/nodes": "views.reference.api:nodes_md",
+    "appendix/system-settings": "views.reference.settings_pages:system_settings_md",
+    "appendix/workload-settings": "views.reference.settings_pages:workload_settings_md",
+    "checkers": "views.reference.name_pages:checkers_md",
+    "commands": "cli.manual_pages:commands_md",
+    "experiments": "views.reference.name_pages:experiments_md",
+    "faults": "views.reference.name_pages:faults_md",
+    "file": "views.reference.file_page:file_format_md",
+    "formats": "cli.formats_page:formats_md",
+    "glossary": "views.reference.name_pages:glossary_md",
+    "limits": "views.reference.limit_table:limits_md",
+    "metrics": "views.reference.metric_page:metrics_md",
+    "tables": "views.reference.table_page:tables_md",
+}
+"""Page -> the function that returns its text. Commands and hunts are layers above this package, hence the names."""
+
+_PROSE = (
+    "clients",
+    "comparisons",
+    "operation",
+    "own-code",
+    "planning",
+    "reports",
+    "results",
+    "searches",
+    "servers",
+    "systems",
+    "teaching",
+)
+"""Pages with the exact rules behind the guides. Their whole text is in pages/."""
+
+
+def main() -> None:
+    """Write all documents."""
+    for name, text in documents().items():
+        (DOCS / name).write_text(text, encoding="utf-8")
+    for page in SAMPLED:
+        page.write_text(with_current_output(page.read_text(encoding="utf-8")), encoding="utf-8")
+
+
+def documents() -> dict[str, str]:
+    """File name -> its expected content."""
+    texts = {f"reference/{name}.md": fill_page(name) for name in _PROSE}
+    for name, writer in _WRITERS.items():
+        module, _, function = writer.partition(":")
+        texts[f"reference/{name}.md"] = getattr(import_module(f"splitbrain.experiments.{module}"), function)()
+    return texts
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,92 @@
+"""The settings of each workload and of each system, as two pages of docs/reference/appendix/."""
+
+from collections.abc import Iterable, Iterator
+
+from splitbrain.actors.programs.workload import ProgramWorkload
+from splitbrain.actors.protocols.raft.settings import RaftSettings
+from splitbrain.actors.real.server import RealSettings
+from splitbrain.actors.service import ServiceSettings
+from splitbrain.actors.services.overload.service import ProtectedSettings
+from splitbrain.actors.settings import Settings
+from splitbrain.actors.workload import Phase, Retry, Workload
+from splitbrain.experiments.views.reference import glossary
+from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, settings_table
+
+SHARED: dict[str, type[Settings]] = {
+    "Settings against overload": ProtectedSettings,
+    "Settings of every service": ServiceSettings,
+    "Settings of every real server": RealSettings,
+}
+"""Settings that many systems have, subclasses first."""
+
+_LINKS: dict[type[Settings], str] = {
+    **{kind: f"[{title.lower()}](#{title.lower().replace(' ', '-')})" for title, kind in SHARED.items()},
+    RaftSettings: "[settings of `raft`](#raft)",
+    ProgramWorkload: "[settings of Maelstrom's workloads](#settings-of-maelstroms-workloads)",
+}
+"""Classes whose rows a page lists only once, subclasses first -> the link to those rows."""
+
+
+def workload_settings_md() -> str:
+    """The page of the workloads."""
+    return fill_page("workload-settings", workloads=_workloads())
+
+
+def system_settings_md() -> str:
+    """The page of the systems."""
+    return fill_page("system-settings", systems=_systems())
+
+
+def _workloads() -> Iterator[str]:
+    """The shared settings, then each workload with its own."""
+    yield "## Settings of every workload"
+    yield "A workload's own table repeats one of these only if its meaning or default differs."
+    yield _settings(Workload)
+    for name, kind in (("retry", Retry), ("phases", Phase)):
+        yield from (f"### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), _settings(kind))
+    yield from ("## Settings of Maelstrom's workloads", _settings(ProgramWorkload))
+    yield from _sections(glossary.workloads())
+
+
+def _systems() -> Iterator[str]:
+    """The shared settings, then each system with its own."""
+    with_mutants = code_list(term.name for term in glossary.systems() if "mutant" in (row.key for row in term.rows()))
+    yield (
+        "The key `mutant` runs a version with a known mistake, to see whether checkers find it. It takes "
+        f"[a mutant's name](mutants.md) or `path/to/file.py:ClassName`. These systems have it: {with_mutants}."
+    )
+    for title, kind in reversed(SHARED.items()):
+        yield from (f"## {title}", _settings(kind))
+    yield from _sections(glossary.systems())
+
+
+def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
+    """Each workload or system, with links to the settings that it inherits or shares with an earlier one."""
+    tables: dict[str, list[glossary.SettingRow]] = {}
+    for term in terms:
+        kind = term.settings or Settings
+        links = [f"the {text}" for base, text in reversed(_LINKS.items()) if issubclass(kind, base)]
+        rows = [] if kind in SHARED.values() else _rows(kind)
+        for name, earlier in tables.items():
+            shared = [row for row in rows if row in earlier]
+            if len(shared) > 1:  # a single row is quicker to read than to look up
+                links.append(f"the keys {code_list(row.key for row in shared)} of {link(name)}")
+                rows = [row for row in rows if row not in shared]
+        tables[term.name] = rows
+        yield from (f"## {term.name}", prose(term.paragraph))
+        if links and kind is not RaftSettings:  # whose link leads to this section
+            yield f"It has {', and '.join(links)}."
+        yield settings_table(rows)
+
+
+def _settings(kind: type[Settings]) -> str:
+    return settings_table(_rows(kind))
+
+
+def _rows(kind: type[Settings]) -> list[glossary.SettingRow]:
+    """A class's settings, without those that it inherits unchanged from a class with a table."""
+    bases: list[type[Settings]] = [*_LINKS, Workload]
+    base = next((other for other in bases if other is not kind and issubclass(kind, other)), None)
+    inherited = set(glossary.settings_rows(base)) if base else set()
+    rows = (row for row in glossary.settings_rows(kind) if row.key != "mutant")  # `_systems` explains that key
+    return [glossary.brief(row) for row in rows if row not in inherited]

@@ -1,0 +1,75 @@
+"""The axes of the charts that Python draws: where a value lies, which values get a tick, and a tick's grid line."""
+
+from math import ceil, floor, log10
+from typing import NamedTuple
+
+from splitbrain.experiments.views.report.markup import Markup, h
+
+WIDE = 50  # values need a logarithmic axis if largest / smallest exceeds this
+MOST_STEPS = 5
+TOLERANCE = 1e-9  # a rounding error must not add a tick
+
+
+class Axis(NamedTuple):
+    """Maps the values from `low` to `high` to the positions from `start` to `end`, in pixels or in per cent."""
+
+    low: float
+    high: float
+    start: float = 0
+    end: float = 100
+    is_logarithmic: bool = False
+
+    def position(self, value: float) -> float:
+        """Where a value lies. Values beyond an end lie at that end; if `low` equals `high`, all lie in the middle."""
+        low, high = self.low, self.high
+        value = min(max(value, low), high)
+        if self.is_logarithmic:
+            low, value, high = log10(low), log10(value), log10(high)
+        share = 0.5 if low == high else (value - low) / (high - low)
+        return self.start + (self.end - self.start) * share
+
+    def px(self, value: float) -> float:
+        """The position, to a tenth of a pixel."""
+        return round(self.position(value), 1)
+
+    def percent(self, value: float) -> str:
+        """The position as an SVG length, for a chart that is as wide as the screen allows."""
+        return f"{self.position(value):.2f}%"
+
+
+def category_axis(count: int, *, start: float = 0, end: float = 100) -> Axis:
+    """An axis of `count` equal parts, which maps an index to the middle of its part."""
+    return Axis(-0.5, count - 0.5, start, end)
+
+
+def is_wide(low: float, high: float) -> bool:
+    """Whether values from `low` to `high` need a logarithmic axis."""
+    return low > 0 and high / low > WIDE
+
+
+def round_step(span: float) -> float:
+    """The smallest step of 1, 2 or 5 times a power of ten that covers a positive span in MOST_STEPS."""
+    least = span / MOST_STEPS
+    power = 10.0 ** floor(log10(least))
+    return next(digit * power for digit in (1, 2, 5, 10) if digit * power >= least * (1 - TOLERANCE))
+
+
+def linear_ticks(low: float, high: float) -> list[float]:
+    """Two or more ascending multiples of a round step, which span `low`, `high` and zero."""
+    low, high = min(low, 0), max(high, 0)
+    if low == high:
+        high = 1
+    step = round_step(high - low)
+    first, last = floor(low / step + TOLERANCE), ceil(high / step - TOLERANCE)
+    return [index * step for index in range(first, last + 1)]
+
+
+def logarithmic_ticks(low: float, high: float) -> list[float]:
+    """The ascending powers of ten that span two positive values."""
+    return [10.0**power for power in range(floor(log10(low)), ceil(log10(high)) + 1)]
+
+
+def grid_line(y: float, label: str, *, left: float = 0, right: float | str = "100%", cls: str = "grid-line") -> Markup:
+    """A horizontal line with its label on the left. Numbers are pixels. It needs the style sheet of reports."""
+    line = h("line", x1=left, x2=right, y1=y, y2=y, cls=cls)
+    return h("g", line, h("text", label, x=left - 8, y=round(y + 4, 1), text_anchor="end"))

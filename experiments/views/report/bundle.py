@@ -1,0 +1,113 @@
+"""The page of several runs with their own pages in the same file, small enough to be mailed."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.stored_tables import table_in_evidence
+from splitbrain.experiments.define.plan.plan import matrix_label
+from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.store.derived import remembered
+from splitbrain.experiments.results.store.errors import DamagedRun
+from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report import overlay
+from splitbrain.experiments.views.report.commands import run_commands
+from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
+from splitbrain.experiments.views.report.first_screen import example_of
+from splitbrain.experiments.views.report.markup import Markup
+from splitbrain.experiments.views.report.page import Page
+from splitbrain.experiments.views.report.run_page import run_page
+from splitbrain.experiments.views.report.scene import scene_of, scene_with, with_picture
+from splitbrain.experiments.views.report.served import users_of
+from splitbrain.experiments.views.report.survival_page import survival_page
+from splitbrain.experiments.views.report.tally import check_tallies, has_failed_check
+
+MOST_RUNS = 50  # that are drawn over time and get their own page
+MOST_BYTES = 8_000_000  # of those pages together
+MOST_MESSAGES = 160_000  # of those pages together; each takes about 20 bytes
+
+
+def with_runs(
+    sides: Sequence[Runs], commands: dict[str, str], *, lost: Sequence[str] = (), metrics: Sequence[str] = ()
+) -> Page:
+    """`sides_page` with the runs' pages, or `survival_page`. An unreadable run is only counted. Raises DamagedRun."""
+    if survival := survival_page(sides, commands, stored_scene, pages={}, lost=lost, metrics=metrics):
+        return survival
+    runs = by_interest(sides)
+    chosen = runs[:MOST_RUNS]
+    width_ns, most_messages = overlay.bin_width_ns(runs), MOST_MESSAGES // len(chosen)
+    timelines: dict[str, overlay.Timeline] = {}
+    scenes: dict[str, dict[str, Any]] = {}
+    templates: dict[str, Markup] = {}
+    room_bytes, has_fewer_messages = MOST_BYTES, False
+    for run in chosen:
+        try:
+            with opened(run) as source:
+                page = run_page(source, run_commands(source), most_messages=most_messages)
+                timelines[run.origin.run] = overlay.timeline(source, width_ns)
+                scenes[run.origin.run] = scene_of(source)
+        except DamagedRun:
+            raise
+        except (StoreError, OSError):
+            continue
+        template = page.template(f"run-{run.origin.run}")
+        if (size_bytes := len(template.encode())) <= room_bytes:
+            templates[run.origin.run], room_bytes = template, room_bytes - size_bytes
+            messages = page.data.get("messages")
+            has_fewer_messages |= messages is not None and messages["count"] < messages["total"]
+    shortened = list(_left_out(len(runs), chosen=len(chosen), drawn=len(timelines), included=len(templates)))
+    if has_fewer_messages:
+        shortened.append("The runs' pages hold only some of their messages: those around anomalies and faults.")
+    addresses = {run: f"#run-{run}" for run in templates}
+    page = sides_page(sides, commands, Drawn(addresses, timelines, scenes, shortened), lost=lost, metrics=metrics)
+    return page._replace(inner=tuple(templates.values()))
+
+
+def stored_scene(folder: Path) -> dict[str, Any]:
+    """`scene_of` the run in a folder, without its strips. Raises StoreError."""
+    run = open_run(folder)
+
+    def read() -> dict[str, Any]:
+        with opened(run, loads_history=False) as source:
+            return scene_with(source, table_in_evidence(run) or users_of(source))
+
+    # The picture is markup, which a page must not take from a file.
+    return with_picture(remembered([run.path], "scene", dict[str, Any], read), run.plan)
+
+
+def by_interest(sides: Sequence[Runs]) -> list[StoredRun]:
+    """The runs in the order in which they get a page.
+
+    The sides of one seed and matrix point stay together, since the charts compare them. The examples that the
+    answer names come first. Then the matrix points take turns, each with its failed seeds first.
+    """
+    runs = list({run.path: run for side in sides for run in side.runs}.values())
+    examples = {example_of(tally).origin.run for tally in check_tallies(runs).values() if tally.failed}
+    cases: dict[tuple[str, int], list[StoredRun]] = {}
+    for run in runs:
+        cases.setdefault((matrix_label(run.plan.matrix), run.plan.seed), []).append(run)
+
+    def interest(run: StoredRun) -> tuple[bool, bool, bool]:
+        return run.origin.run in examples, has_failed_check(run), run.summary is None or not run.summary.ok
+
+    turns, order = Counter[str](), {}
+    for point, seed in sorted(cases, key=lambda case: max(map(interest, cases[case])), reverse=True):
+        turns[point] += 1
+        order[point, seed] = (all(run.origin.run not in examples for run in cases[point, seed]), turns[point])
+    return [run for case in sorted(order, key=order.__getitem__) for run in cases[case]]
+
+
+def _left_out(total: int, *, chosen: int, drawn: int, included: int) -> Iterator[str]:
+    """Sentences on the runs that the file holds less of."""
+    if chosen < total:
+        yield (
+            f"The results and tables count all {total:,} runs. To keep this file small, its charts over time and its "
+            f"pages of runs cover only {chosen}, seeds with failures first."
+        )
+    if drawn < chosen:
+        yield f"The recordings of {counted(chosen - drawn, 'run')} could not be read, so their charts are missing."
+    if included < drawn:
+        yield f"To keep this file small, it lacks the pages of {counted(drawn - included, 'run')} in the charts."

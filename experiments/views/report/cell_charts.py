@@ -1,0 +1,145 @@
+"""The small chart in each cell of a table of harms: the requests of the cell's typical run over time."""
+
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from pathlib import Path
+from statistics import multimode
+
+import numpy as np
+from numpy.typing import NDArray
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence import Column, Evidence
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.seed import Seed
+from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.results.harms.severity import GRAVE
+from splitbrain.experiments.results.harms.shares import shares_of
+from splitbrain.experiments.results.harms.table import HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.store.harms import Harm
+from splitbrain.experiments.views.report.charts import Key, harm_keys, key_entry
+from splitbrain.experiments.views.report.harm_areas import HEIGHT, LAYERS, Areas, areas_of
+from splitbrain.experiments.views.report.markup import Markup, h
+
+FEWEST_STEPS, MOST_STEPS = 20, 60
+DUE_PER_STEP = 16  # with fewer requests, a share is mostly noise
+HELD_RUNS = 8  # whose requests stay in memory, since the rows of one schedule share their runs
+
+
+class CellCharts:
+    """The charts of one table. They have one time scale, except in the rows whose runs don't fit into it."""
+
+    def __init__(self, table: HarmTable) -> None:
+        self._table = table
+        self._read = lru_cache(HELD_RUNS)(stored_evidence)
+        self._layers: set[str] = set()
+        self._has_faults = False
+        self._rows = [row for row in table.all_rows if all(row is not other for other in (table.checks, *table.more))]
+        folders = dict.fromkeys(folder for row in self._rows for folder in _folders(row))
+        self._spans = {folder: run.facts.span for folder in folders if (run := self._read(folder)) and run.facts.users}
+        self._scale = _hull(multimode(filter(None, map(self._span, self._rows))))
+
+    def axis(self) -> Markup | None:
+        """The ends of the common scale."""
+        return _axis(self._scale) if self._scale else None
+
+    def legend(self) -> Markup | None:
+        """That of the charts drawn so far."""
+        keys = *harm_keys(self._layers), *[Key("line", "--ink", "fault")] * self._has_faults
+        whole = "the usual throughput" if "throughput" in self._layers else "requests"
+        return h("p", f"Share of {whole} over time", map(key_entry, keys), cls="harm-legend") if keys else None
+
+    def chart(self, row: HarmRow, cell: HarmCell) -> Markup | None:
+        """None if the row is about no time, or the cell has no run with requests, or shows nothing."""
+        if cell.result is None or cell.result.shows_nothing or all(row is not other for other in self._rows):
+            return None
+        seed, scale = cell.result.typical, _hull(filter(None, (self._scale, self._span(row))))
+        if not (scale and _folder(seed) in self._spans and (evidence := self._read(_folder(seed)))):
+            return None
+        steps = int(np.clip(evidence.rows.sizes.sum() // DUE_PER_STEP, FEWEST_STEPS, MOST_STEPS))
+        is_shown = self._time_of(row, seed, evidence, np.linspace(*scale, steps + 1, dtype=np.int64))
+        lanes = list(filter(None, _lanes(evidence, seed, scale, is_shown)))
+        faults = (fault for number in self._rows_of(row, seed) for fault in evidence.facts.turns.faults_of(number))
+        marks = dict.fromkeys(_mark(fault.span, scale) for fault in faults)
+        self._layers.update(*lanes)
+        self._has_faults |= bool(marks)
+        return h(
+            "div",
+            [_svg(areas, steps) for areas in lanes],
+            h("div", marks, cls="fault-marks"),
+            _axis(scale, "own scale") if scale != self._scale else None,
+            cls="cell-chart",
+        )
+
+    def _span(self, row: HarmRow) -> Span | None:
+        return _hull(self._spans[folder] for folder in _folders(row) if folder in self._spans)
+
+    def _rows_of(self, row: HarmRow, seed: Seed) -> tuple[int, ...]:
+        """The rows of a run's own table for which a failure stands."""
+        return seed.rows if any(row is failure for failure in self._table.rows) else ()
+
+    def _time_of(self, row: HarmRow, seed: Seed, evidence: Evidence, edges_ns: Column) -> NDArray[np.bool_]:
+        """Which steps of a chart belong to a row. Its harms can begin before its fault, with the open requests."""
+        facts = evidence.facts
+        if row is self._table.usual:
+            is_in_row = edges_ns[1:] <= (edges_ns[-1] if facts.disturbed_ns is None else facts.disturbed_ns)
+        elif facts.faults:
+            rows = self._rows_of(row, seed)
+            is_in_row = np.array([facts.turns.at(end_ns - 1).row in rows for end_ns in edges_ns[1:].tolist()])
+        else:
+            is_in_row = np.full(len(edges_ns) - 1, any(row is failure for failure in self._table.rows))
+        harms = [harm for harm in (*seed.impact.start_harms, *seed.impact.harms) if harm.kind not in GRAVE]
+        in_cell = [harm for harm in harms if harm in seed.harms]
+        others = [harm for harm in harms if not seed.mentions(harm)]
+        return np.asarray(is_in_row & ~_during(others, evidence, edges_ns) | _during(in_cell, evidence, edges_ns))
+
+
+def _folder(seed: Seed) -> Path:
+    return Path(seed.run[1].dir)
+
+
+def _folders(row: HarmRow) -> list[Path]:
+    return [_folder(cell.result.typical) for cell in row.cells if cell.result]
+
+
+def _hull(spans: Iterable[Span]) -> Span | None:
+    times_ns = {time_ns for span in spans for time_ns in span}
+    return Span(min(times_ns), max(times_ns)) if len(times_ns) > 1 else None
+
+
+def _during(harms: Iterable[Harm], evidence: Evidence, edges_ns: Column) -> NDArray[np.bool_]:
+    """The steps in which the harms' requests were due. A total outage also has those that were open as it began."""
+    failed = evidence.rows.where(evidence.rows.answered < evidence.rows.sizes)
+    is_during = np.zeros(len(edges_ns) - 1, bool)
+    for harm in harms:
+        for begin_ms, end_ms in harm.spans_ms:
+            begin_ns = round(begin_ms * 1e6)
+            if harm.is_total:
+                begin_ns = int(failed.due_ns[failed.ended_ns >= begin_ns].min(initial=begin_ns))
+            is_during |= (begin_ns < edges_ns[1:]) & (edges_ns[:-1] <= end_ms * 1e6)
+    return is_during
+
+
+def _lanes(evidence: Evidence, seed: Seed, scale: Span, is_shown: NDArray[np.bool_]) -> Iterator[Areas]:
+    """Open and closed loops are drawn apart, since their shares are of different wholes."""
+    facts, series = evidence.facts, series_in(evidence, seed.impact, len(is_shown), scale)
+    for is_closed in (False, True):
+        if groups := [group for users in facts.workloads() if facts.is_closed(users) == is_closed for group in users]:
+            shares = shares_of(series, seed.impact, groups)
+            yield areas_of(shares._replace(has_requests=shares.has_requests & is_shown))
+
+
+def _svg(areas: Areas, steps: int) -> Markup:
+    paths = [h("path", data_layer=layer, d=path) for layer, path in areas.items()]
+    label = f"Requests over time: {', '.join(LAYERS[layer] for layer in areas)}"
+    return h("svg", paths, viewBox=f"0 0 {steps} {HEIGHT}", preserveAspectRatio="none", role="img", aria_label=label)
+
+
+def _mark(fault: Span, scale: Span) -> Markup:
+    left, right = np.interp(fault, scale, (0, 100))
+    return h("i", style=f"left:{left:.1f}%;width:{right - left:.1f}%")
+
+
+def _axis(scale: Span, note: str = "") -> Markup:
+    begin, end = (h("small", f"{round(time_ns / 1e9, 2):,.10g} s") for time_ns in scale)
+    return h("div", begin, h("small", note) if note else None, end, cls="cell-axis")

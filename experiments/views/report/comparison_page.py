@@ -1,0 +1,245 @@
+"""The page of several runs: a group by its variants, or named sides. The first side is the baseline."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from types import MappingProxyType
+from typing import Any, NamedTuple
+
+from splitbrain.experiments.compare import answer
+from splitbrain.experiments.compare.builder import compare_sides
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
+from splitbrain.experiments.compare.design_table import design_table, has_design_table
+from splitbrain.experiments.compare.designs import designs_of
+from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point, without_seed_axis
+from splitbrain.experiments.compare.tables import shown_tables
+from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.define.plan import point_name
+from splitbrain.experiments.define.plan.scenarios import has_designs
+from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
+from splitbrain.experiments.results.harms.table import HarmTable, untested_count
+from splitbrain.experiments.results.overview.broken import untested_in
+from splitbrain.experiments.results.overview.leader_groups import leader_lines
+from splitbrain.experiments.results.overview.results import Overview
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report import changes, first_screen, harms_view, overlay, side_sections, verdicts
+from splitbrain.experiments.views.report.checks_table import checks_table
+from splitbrain.experiments.views.report.design_charts import design_charts
+from splitbrain.experiments.views.report.design_view import design_view
+from splitbrain.experiments.views.report.group_outcome import GroupOutcome, group_outcome
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
+from splitbrain.experiments.views.report.page import Page, Section, details_section
+from splitbrain.experiments.views.report.scene import scene
+from splitbrain.experiments.views.report.users_view import users_alone, users_compared
+
+MOST_SCENES = 12  # sides with strips
+
+
+class Drawn(NamedTuple):
+    """What was read from the runs' recordings, by the id of a run. A large group has only some."""
+
+    pages: Mapping[str, str] = MappingProxyType({})  # the addresses of the runs' own pages
+    timelines: Mapping[str, overlay.Timeline] = MappingProxyType({})
+    scenes: Mapping[str, dict[str, Any]] = MappingProxyType({})
+    notes: Sequence[str] = ()  # sentences on what is left out
+
+
+def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]:
+    """A side for each design. If no run is lost, a resumed sweep has repeated each unfinished one."""
+    current = runs if lost else [run for run in runs if run.state == "complete"] or runs
+    designs = designs_of(current)
+    return designs if len(designs) > 1 else by_point(current)
+
+
+def sides_page(
+    sides: Sequence[Runs],
+    commands: dict[str, str],
+    drawn: Drawn,
+    *,
+    lost: Sequence[str] = (),
+    metrics: Sequence[str] = (),
+) -> Page:
+    """The whole page: the answer, then the charts over time, the checks and the details.
+
+    Args:
+        lost: a line for each run that the sides lack.
+        metrics: those that are compared, in place of the usual ones.
+    """
+    sides = list(map(completed, sides))
+    comparison, left_out = compared(sides, metrics, lost, with_shift=len(sides) <= changes.MOST_DETAILED)
+    columns = columns_of(sides, comparison)
+    runs = [run for column in columns for run in column.runs]
+    outcome = group_outcome(runs, lost)
+    strips, strip_data = _strips(columns, drawn.scenes)
+    curves = side_sections.latency_curves_of(columns)
+    checks = [part for part in (checks_table(columns, drawn.pages), outcome.tables()) if part]
+    results = first_screen.overview_of(columns, is_group_ok=outcome.is_met)
+    figures = first_screen.figures(results, users_compared(comparison) if comparison else users_alone(*columns[0]))
+    changed = changes.details(comparison) if comparison else []
+    cells = _cells(results, columns, comparison)
+    has_cells_below = len(sides) > MOST_WITH_CELLS
+    sections = [
+        *([Section("harms", "Harms", h("div", h("h2", "Harms"), cells, cls="answer"))] if has_cells_below else []),
+        *([Section("strips", "What happened", strips)] if strips else []),
+        *([Section("time", "Over time", overlay.section(runs, drawn.timelines))] if drawn.timelines else []),
+        *([Section("checks", "Checks", h("div", h("h2", "Checks"), checks))] if checks else []),
+        *side_sections.charts(columns, curves),
+        details_section(figures, changed, side_sections.details(columns, commands, drawn.pages)),
+    ]
+    title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
+    caveats = (*caveats_of(columns, comparison), *left_out, *drawn.notes)
+    notes = [h("p", with_code(caveat), cls="note caveat") for caveat in caveats]
+    state = state_of(results, outcome, [first_screen.harms_of(columns)])
+    heading = first_screen.heading(title, _facts(results, comparison, state), runs)
+    head = h(
+        "header",
+        heading,
+        answer_of(results, comparison, outcome, drawn.pages),
+        None if has_cells_below else cells,
+        first_screen.failures(columns, drawn.pages),
+        notes,
+        cls="head answer",
+    )
+    data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
+    return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)
+
+
+def completed(side: Runs) -> Runs:
+    """The side with the users and harms of an earlier release's runs, so that a page derives them only once."""
+    runs = list(map(with_users, side.runs))
+    return side._replace(runs=NewestRuns(runs, side.runs.left_out) if isinstance(side.runs, NewestRuns) else runs)
+
+
+def compared(
+    sides: Sequence[Runs], metrics: Sequence[str], lost: Sequence[str], *, with_shift: bool
+) -> tuple[Comparison | None, list[str]]:
+    """The comparison of the sides that have a complete run, if two have, and sentences on the others."""
+    if len(sides) == 1:
+        return None, []
+    whole = list(filter(_has_complete_run, sides))
+    notes = []
+    if len(whole) < len(sides):
+        for side, title in zip(sides, name_sides(sides).titles, strict=True):
+            if not _has_complete_run(side):
+                notes.append(f"{title} has no complete run, so it is not compared.")
+    if len(whole) > MOST_SIDES:
+        notes.append(f"The comparison covers the first {MOST_SIDES} of {len(whole)} sides.")
+    if len(whole) < 2:
+        return None, notes
+    comparison = compare_sides(
+        whole[:MOST_SIDES], metrics=metrics, with_shift=with_shift, with_identical=with_shift, brief=True
+    )
+    return comparison.with_lost(lost), notes
+
+
+def _has_complete_run(side: Runs) -> bool:
+    return any(run.state == "complete" for run in side.runs)
+
+
+def columns_of(sides: Sequence[Runs], comparison: Comparison | None) -> list[Runs]:
+    """The sides under their titles. One with several variants is split, since no client saw a median over them."""
+    has_all = comparison and len(comparison.sides) == len(sides)
+    titles = [side.title for side in comparison.sides] if comparison and has_all else name_sides(sides).titles
+    columns = []
+    for side, title in zip(sides, titles, strict=True):
+        points: dict[str, list[StoredRun]] = {}
+        for _, runs in by_point(side.runs):
+            points.setdefault(point_name(without_seed_axis(runs[0].plan)), []).extend(runs)
+        short = short_names(without_seed_axis(runs[0].plan) for runs in points.values())
+        for name, runs in points.items():
+            columns.append(Runs(title if len(points) == 1 else _point_title(title, short[name]), runs))
+    return columns
+
+
+def _point_title(side: str, point: str) -> str:
+    return point if point.startswith(f"{side} ") else f"{side}: {point}"
+
+
+def answer_of(
+    results: Overview, comparison: Comparison | None, outcome: GroupOutcome, pages: Mapping[str, str]
+) -> Child:
+    """Why the runs are not ok, and then the sentence on two sides, or the table of more with its charts."""
+    problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
+    if comparison is None:
+        return _banner(results, outcome, problems)
+    is_of_group = _is_of_group(comparison)
+    if has_design_table(comparison):
+        table = design_table(comparison)
+        banner = _banner(results, outcome, problems) if is_of_group else problems
+        return banner, design_view(table), changes.warnings(comparison), design_charts(table, pages)
+    requested = changes.requested(comparison) if comparison.requested else None
+    settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
+    if is_of_group:
+        verdict = harms_view.verdict(answer.verdict(comparison))
+        return _banner(results, outcome, problems), verdict, settings, changes.warnings(comparison), requested
+    return changes.verdict(comparison), settings, problems, requested
+
+
+def _settings_beside_titles(comparison: Comparison, *, is_of_group: bool) -> Child:
+    """What differs between two sides beyond their titles, such as tags. A group's file explains its variants."""
+    assert comparison.names is not None  # only a point has none
+    titles, texts = comparison.names.titles, []
+    for setting in comparison.names.settings:
+        is_in_titles = all(word in title for word, title in zip(setting.words, titles, strict=True))
+        if not is_in_titles and (setting.is_axis or not is_of_group):
+            texts.append(f"{setting.title} ({', '.join(setting.texts)})")
+    return h("p", f"{' and '.join(titles)} differ in {some(texts)}.", cls="note") if texts else None
+
+
+def _is_of_group(comparison: Comparison) -> bool:
+    """Whether the sides are designs of one group, which get the answer of `run`."""
+    runs = [run for of_side in comparison.runs.values() for run in of_side]
+    return len({run.origin.group for run in runs}) == 1 and has_designs(run.plan for run in runs)
+
+
+def _banner(results: Overview, outcome: GroupOutcome, problems: Sequence[Child]) -> Child:
+    if results.ok and not problems:
+        return None
+    if outcome.is_complete:
+        return verdicts.banner("bad", "Not ok", f"{results.verdict}.", problems)
+    return verdicts.banner("unsure", "Not complete", f"{results.verdict}.", problems)
+
+
+def _cells(results: Overview, columns: Sequence[Runs], comparison: Comparison | None) -> Child:
+    """The tables of harms, and what the files ask for. Those of two sides have all that the sentence quotes."""
+    tables = shown_tables(comparison, full=True, with_named=False) if comparison else []
+    if comparison and comparison.harms and not _is_of_group(comparison):
+        harms: Child = [harms_view.drawn(table, title=title) for title, table in tables]
+    else:
+        harms = first_screen.harms_table(first_screen.harms_of(columns)), harms_view.numbers(tables)
+    return harms, first_screen.asked_for(results)
+
+
+def _facts(results: Overview, comparison: Comparison | None, state: Markup) -> list[Child]:
+    sides = changes.sides_text(comparison) if comparison else None
+    return [sides, first_screen.facts_of(results), None if results.checks else "no checks", state]
+
+
+def state_of(results: Overview, outcome: GroupOutcome, tables: Sequence[HarmTable | None]) -> Markup:
+    """`16 of 16 runs ok`."""
+    untested = untested_count(*filter(None, tables))
+    state = "bad" if not results.ok else "unsure" if outcome.problems or untested else "ok"
+    return h("b", results.verdict + untested, cls=f"word {state}", id="ok")
+
+
+def _strips(columns: Sequence[Runs], scenes: Mapping[str, dict[str, Any]]) -> tuple[Markup | None, dict[str, Any]]:
+    by_name = {name: [scenes[run.origin.run] for run in runs if run.origin.run in scenes] for name, runs in columns}
+    if not (names := [name for name, of_runs in by_name.items() if of_runs]):
+        return None, {}
+    markup, data = scene({name: by_name[name] for name in names[:MOST_SCENES]})
+    note = f"The strips show the first {MOST_SCENES} of {len(names)} sides." if len(names) > MOST_SCENES else None
+    return h("div", markup, h("p", note, cls="note") if note else None), data
+
+
+def caveats_of(columns: Sequence[Runs], comparison: Comparison | None) -> Iterator[str]:
+    """What limits the meaning of the results."""
+    summaries = {name: [run.summary for run in runs if run.summary] for name, runs in columns}
+    if untested := untested_in((run.plan, run.summary) for _, runs in columns for run in runs):
+        yield f"Untested: {'; '.join(untested)}."
+    yield from (f"{line[0].upper()}{line[1:]}." for line in leader_lines(summaries))
+    ran_out = clients_ran_out_in({name: side_sections.measured(runs) for name, runs in columns})
+    if ran_out and not comparison:  # which has its own warning
+        yield f"Note: {ran_out}."

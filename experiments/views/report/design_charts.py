@@ -1,0 +1,132 @@
+"""A small chart for each column of the table of designs, against the setting that varies."""
+
+from collections.abc import Mapping, Sequence
+
+from splitbrain.experiments.compare.design_columns import DesignColumn
+from splitbrain.experiments.compare.design_table import DesignTable
+from splitbrain.experiments.compare.design_values import SeedValue, metric_text
+from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.setting_lines import ONLY_LINE, Lines, lines_to_draw
+from splitbrain.experiments.views.report.sweep_chart import MOST_LINES, Dot, Line, legend, plot
+
+HEIGHT_PX = 120
+MOST_SETTINGS = 8  # that get charts; all but the first are collapsed
+MOST_NAMED = 12  # designs with names of their own, which can stand on an axis
+DESIGN = "design"  # the title of that axis
+
+
+def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None:
+    """A dot is a seed, and a line goes through the table's values.
+
+    Args:
+        pages: id of a run -> the address of its page, for those that have one.
+    """
+    columns = [
+        column for column in table.columns if column.metric and any(value.seed_values for value in column.values)
+    ]
+    if not columns:
+        return None
+    first, *others = _axes(table)
+    return h(
+        "div",
+        h("h2", f"By {first.setting.title}"),
+        _charts(table, columns, first, pages),
+        [
+            h("details", h("summary", f"By {lines.setting.title}"), _charts(table, columns, lines, pages))
+            for lines in others
+        ],
+        id="curve",
+    )
+
+
+def _axes(table: DesignTable) -> list[Lines]:
+    """Designs that no setting puts on lines, such as most variants, stand side by side under their names."""
+    labels = [f"{row.point} {row.label}".strip() for row in table.rows]
+    every_design = range(len(labels))
+    axes = lines_to_draw(table.settings, labels)[:MOST_SETTINGS]
+    is_one_setting = len(axes) == 1 and len(axes[0].designs) == len(labels) and not axes[0].confounders
+    has_own_names = all(labels) and len(set(labels)) == len(labels)
+    are_few = len(labels) <= MOST_NAMED
+    if are_few and has_own_names and not is_one_setting:
+        return [_side_by_side(table, every_design)]
+    drawn = {index for lines in axes for index in lines.designs}
+    undrawn = [index for index in every_design if index not in drawn]
+    if undrawn and are_few:
+        return [*axes, _side_by_side(table, every_design)]
+    for start in range(0, len(undrawn), MOST_NAMED):
+        batch = undrawn[start : start + MOST_NAMED]
+        axes.append(_side_by_side(table, batch, f"{DESIGN}, from {table.rows[batch[0]].title}"))
+    return axes
+
+
+def _side_by_side(table: DesignTable, designs: Sequence[int], title: str = DESIGN) -> Lines:
+    by_point: dict[str, list[int]] = {}
+    for index in designs:
+        by_point.setdefault(table.rows[index].point or ONLY_LINE, []).append(index)
+    return Lines(Setting("", title, tuple(row.title for row in table.rows)), by_point)
+
+
+def _charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages: Mapping[str, str]) -> Child:
+    """A chart holds MOST_LINES lines. The baseline's line comes first, and further ones get collapsed charts."""
+
+    def lacks_baseline(name: str) -> bool:
+        return all(table.rows[index].verdict for index in lines.by_name[name])
+
+    names = list(lines.by_name)
+    if len(names) > MOST_LINES:
+        names.sort(key=lacks_baseline)
+    further = []
+    for start in range(MOST_LINES, len(names), MOST_LINES):
+        batch = names[start : start + MOST_LINES]
+        summary = h("summary", f"{counted(len(batch), 'more line')}: {some(batch)}")
+        further.append(h("details", summary, _figures(table, columns, lines, batch, pages)))
+    note = "A dot is a seed, and a cross one that did not pass. Lines go through the table's values."
+    if len(lines.designs) < len(table.rows) and lines.setting.path:
+        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
+    return (
+        _figures(table, columns, lines, names[:MOST_LINES], pages),
+        h("p", note, cls="note"),
+        [h("p", caveat, cls="note caveat") for caveat in lines.caveats],
+        further,
+    )
+
+
+def _figures(
+    table: DesignTable, columns: list[DesignColumn], lines: Lines, names: list[str], pages: Mapping[str, str]
+) -> Child:
+    """A chart for each column, with the lines of these names."""
+    figures = []
+    for column in columns:
+        drawn = [_line(table, column, lines.setting, lines.by_name[name], pages) for name in names]
+        label = f"{column.title} against {lines.setting.title}"
+        chart = plot(column.metric, lines.values, drawn, label=label, height_px=HEIGHT_PX)
+        figures.append(h("figure", h("figcaption", column.title), chart))
+    keys = h("div", legend(names), cls="keys") if len(lines.by_name) > 1 else None
+    return keys, h("div", figures, cls="small-charts")
+
+
+def _line(
+    table: DesignTable, column: DesignColumn, setting: Setting, designs: list[int], pages: Mapping[str, str]
+) -> Line:
+    texts = setting.texts
+    dots, through = [], {}
+    for index in designs:
+        value, row = column.values[index], table.rows[index]
+        seeds = {run.origin.run: run.plan.seed for run in row.runs}
+        for seed_value in value.seed_values:
+            title = f"{row.title}, seed {seeds[seed_value.summary.run]}: {_text(column, seed_value)}"
+            page = pages.get(seed_value.summary.run, "")
+            dots.append(
+                Dot(texts[index], seed_value.number, title, page, not seed_value.summary.ok, seed_value.is_bound)
+            )
+        if value.number is not None:
+            through[texts[index]] = value.number
+    return Line(dots, through)
+
+
+def _text(column: DesignColumn, seed_value: SeedValue) -> str:
+    text = metric_text(column.metric, seed_value.number)
+    return f"at least {text}" if seed_value.is_bound else text

@@ -1,0 +1,146 @@
+"""What the pages of a run and of a comparison begin with: the title, the file's own results, and what failed."""
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
+from splitbrain.experiments.results.harms.answer import has_requests, without_users
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table import HarmTable, table_by_fault
+from splitbrain.experiments.results.overview.cell import Row, VariantCell
+from splitbrain.experiments.results.overview.metric_lines import metric_rows
+from splitbrain.experiments.results.overview.results import Overview, overview
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report import harms_view
+from splitbrain.experiments.views.report.group_outcome import group_outcome
+from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.page import collapsed
+from splitbrain.experiments.views.report.tally import Tally, check_tallies, expectation_tallies
+from splitbrain.experiments.views.report.words import SIGNS, table
+
+MOST_BESIDE = 3  # sides whose two tables fit beside each other
+MOST_COLUMNS = 6  # with more sides, each gets a row if that makes fewer columns
+MOST_EXPECTATIONS = 4  # with more, those that passed are only under Checks
+MOST_FAILURES = 2  # the others are collapsed
+_SIGNS = {"ok": SIGNS["ok"], "bad": SIGNS["bad"], "expected": SIGNS["bad"], "unsure": SIGNS["unsure"]}
+
+
+def overview_of(columns: Sequence[Runs], *, is_group_ok: bool = True) -> Overview:
+    """The overview with a column for each of these."""
+    return overview(_judged(columns), total=sum(len(runs) for _, runs in columns), is_group_ok=is_group_ok)
+
+
+def _judged(columns: Sequence[Runs]) -> dict[str, list[Run]]:
+    return {name: [(run.plan, run.summary) for run in map(with_users, runs) if run.summary] for name, runs in columns}
+
+
+def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Child:
+    """The title with some facts in its line, and below it the experiments' descriptions and claims."""
+    descriptions = dict.fromkeys(run.plan.description for run in runs if run.plan.description)
+    line = h("div", h("h1", title), [h("span", fact) for fact in facts if fact], cls="title")
+    return line, [h("p", text, cls="about") for text in descriptions], group_outcome(runs, ()).statements()
+
+
+def facts_of(results: Overview) -> str:
+    """The title of an overview without the experiment's name."""
+    return results.facts
+
+
+def harms_of(columns: Sequence[Runs]) -> HarmTable | None:
+    """The table of harms, with each of these that has a finished run."""
+    judged = {name: runs for name, runs in _judged(columns).items() if runs}
+    return table_by_fault(judged) if judged else None
+
+
+def harms_table(harms: HarmTable | None) -> Markup | None:
+    """The table that `harms_of` gives, as the terminal shows it."""
+    if harms and not has_requests(harms):
+        harms = without_users(harms)
+    return harms_view.drawn(harms) if harms else None
+
+
+def asked_for(results: Overview) -> Markup | None:
+    """The metrics that the file names or defines, and its expectations."""
+    passed = [row for row in results.expectations if all(cell.mark in ("ok", "") for cell in row.cells)]
+    expected = [
+        row for row in results.expectations if len(results.expectations) <= MOST_EXPECTATIONS or row not in passed
+    ]
+    rows = [*metric_rows(results), *expected]
+    return h("div", _table(results, rows), id="asked", cls="results") if rows else None
+
+
+def figures(results: Overview, users: Child) -> Markup:
+    """The checks and the usual metrics, and the table of users, collapsed."""
+    rows = (*results.checks, *results.metrics, *results.reasons)
+    overall = h("div", _table(results, rows), id="overview") if rows else None
+    cls = "results beside" if len(results.variants) <= MOST_BESIDE else "results"
+    return collapsed("figures", "Availability, latency and errors", h("div", overall, users, cls=cls))
+
+
+def _table(results: Overview, rows: Sequence[Row]) -> Markup:
+    titles, cells = [row.title for row in rows], [[_cell(cell) for cell in row.cells] for row in rows]
+    names = list(results.variants)
+    if len(names) > max(MOST_COLUMNS, len(rows)):
+        titles, names, cells = names, titles, [list(column) for column in zip(*cells, strict=True)]
+    body: list[list[Child]] = [[title, *row] for title, row in zip(titles, cells, strict=True)]
+    return table([results.statistic or "overall", *names], body)
+
+
+def _cell(cell: VariantCell) -> Markup:
+    if cell.mark:
+        style = "unsure" if cell.mark == "expected" else cell.mark
+        return h("span", h("span", _SIGNS[cell.mark], aria_hidden="true"), cell.text, cls=f"word {style}")
+    return h("span", h("span", cell.value, cls="still"), [(" ", h("small", part)) for part in cell.parts[1:]])
+
+
+def failures(columns: Sequence[Runs], pages: Mapping[str, str], *, is_whole_page: bool = True) -> Markup | None:
+    """An example of each check that failed, and each expectation of single runs that did not pass.
+
+    Args:
+        pages: id of a run -> the address of its page, for those that have one.
+        is_whole_page: whether these are all the runs of the page.
+    """
+    is_one_run = sum(len(runs) for _, runs in columns) == 1  # its banner has the expectations, with their values
+    lines = [*(() if is_one_run and is_whole_page else _unmet(columns)), *_anomalies(columns, pages)]
+    if rest := lines[MOST_FAILURES:]:
+        lines[MOST_FAILURES:] = [h("details", h("summary", f"{len(rest)} more that failed"), rest)]
+    return h("div", lines, id="failures" if is_whole_page else None, cls="failures") if lines else None
+
+
+def _unmet(columns: Sequence[Runs]) -> Iterator[Markup]:
+    by_column = {name: expectation_tallies(runs) for name, runs in columns}
+    for text, tally in expectation_tallies(run for _, runs in columns for run in runs).items():
+        if tally.valid is True:
+            continue
+        own = {name: tallies[text] for name, tallies in by_column.items() if text in tallies}
+        names = some(name for name, of_column in own.items() if of_column.valid == tally.valid)
+        share = f" in {len(tally.failed or tally.unknown)} of {counted(tally.total, 'run')}"
+        result = ("failed" if tally.failed else "is unknown") + share + (f" ({names})" if len(columns) > 1 else "")
+        yield h("p", "The expectation ", h("code", text), f" {result}.", cls="unmet")
+
+
+def _anomalies(columns: Sequence[Runs], pages: Mapping[str, str]) -> Iterator[Markup]:
+    """One for each check, those of runs that are not ok first. It is expanded if it is the first such, or alone."""
+    names = {run.path: name for name, runs in columns for run in runs}
+    tallies = check_tallies(run for _, runs in columns for run in runs).values()
+    examples = [(example_of(tally), tally.name) for tally in tallies if tally.failed]
+    for index, (run, check) in enumerate(sorted(examples, key=lambda example: _is_ok(example[0]))):
+        title, *steps = anomaly_lines(run, check)
+        side = h("b", f"{names[run.path]}: ") if len(columns) > 1 else None
+        address = pages.get(run.origin.run)
+        link = h("a", f"run {run.origin.run}, seed {run.plan.seed}", href=address) if address else None
+        body = h("pre", "\n".join(steps)) if steps else None
+        is_open = not index and (len(names) == 1 or not _is_ok(run))
+        yield h("details", h("summary", side, title, " ", link), body, open=is_open, cls="anomaly")
+
+
+def example_of(tally: Tally) -> StoredRun:
+    """The run whose anomaly is shown: the first that is not ok, or else the first that failed."""
+    return min(tally.failed, key=_is_ok)
+
+
+def _is_ok(run: StoredRun) -> bool:
+    return run.summary is not None and run.summary.ok

@@ -1,0 +1,79 @@
+"""The table of harms on a page, and its verdict. The phrases are those of `experiments.harms`."""
+
+from collections.abc import Callable, Sequence
+
+from splitbrain.experiments.results.harms.layout import Footnotes
+from splitbrain.experiments.results.harms.severity import GRAVE
+from splitbrain.experiments.results.harms.table import NO_HARM, HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.words import range_text
+from splitbrain.experiments.results.overview.heads import first_leaders
+from splitbrain.experiments.views.report import words
+from splitbrain.experiments.views.report.cell_charts import CellCharts
+from splitbrain.experiments.views.report.markup import Child, Markup, h
+
+MOST_COLUMNS = 6  # with more designs, each gets a row if that makes fewer columns
+
+
+def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda _: None, *, title: str = "") -> Markup:
+    """The legend, the rows with a chart in each cell, and the notes.
+
+    Args:
+        anchor_of: the id of the element that a cell opens, if any.
+        title: tells it from other tables of the page.
+    """
+    notes, charts, rows = Footnotes(), CellCharts(table), table.all_rows
+
+    def drawn(row: HarmRow, cell: HarmCell) -> Markup:
+        said = [(h("span", notes.marked(one), cls=one.aspect, title=one.note or None), " ") for one in cell.statements]
+        content, anchor = (charts.chart(row, cell), h("div", said, cls="phrases")), anchor_of(cell)
+        inner = h("button", content, type="button", value=anchor) if anchor else h("div", content)
+        return h("td", inner, cls=_colour(cell))
+
+    heads: list[Child] = list(map(_head, table.designs, table.usual.cells))
+    titles: list[Child] = [row.heading for row in rows]
+    cells = [[drawn(row, cell) for cell in row.cells] for row in rows]
+    has_row_of_design = len(heads) > max(MOST_COLUMNS, len(rows))
+    if has_row_of_design:
+        heads, titles, cells = titles, heads, [list(column) for column in zip(*cells, strict=True)]
+    corner = h("th", title, scope="col") if title else h("td")
+    head = h("thead", h("tr", corner, [h("th", text, charts.axis(), scope="col") for text in heads]))
+    body = h("tbody", [h("tr", h("th", text, scope="row"), row) for text, row in zip(titles, cells, strict=True)])
+    element = h("table", head, body, cls="harms", style=f"--columns:{len(heads)}", data_by_design=has_row_of_design)
+    frame = h("div", element, cls="scroll", tabindex="0", role="region", aria_label="Table of harms")
+    return h(
+        "div", charts.legend(), frame, [h("p", text, cls="note") for text in (table.summary, *notes.texts) if text]
+    )
+
+
+def numbers(tables: Sequence[tuple[str, HarmTable]]) -> Child:
+    """Only the rows of numbers of some `shown_tables`, for a page that has their cells elsewhere."""
+    elements = []
+    for title, table in tables:
+        rows = table.more if table.usual.cells[0].result else table.all_rows
+        if rows:
+            body: list[list[Child]] = [[row.title, *(cell.text for cell in row.cells)] for row in rows]
+            elements.append(h("div", words.table([title, *table.designs], body), cls="results numbers"))
+    return elements
+
+
+def _head(design: str, usual: HarmCell) -> Child:
+    """A design's name, the place of its leader, and the latency against which its answers count as slow."""
+    if usual.result is None:
+        return design
+    runs = [seed.run for seed in usual.result.seeds]
+    leaders = first_leaders(runs) if any(summary.first_leader for _, summary in runs) else ""
+    waits_ms = [wait_ms for seed in usual.result.seeds for _, wait_ms in seed.impact.usual_waits_ms]
+    latency = f"usual latency {range_text(waits_ms)}" if waits_ms else ""
+    facts = ", ".join(filter(None, (leaders and f"leader in {leaders}", latency)))
+    return design, (" ", h("small", facts)) if facts else None
+
+
+def _colour(cell: HarmCell) -> str | None:
+    if any(one.aspect in GRAVE for one in cell.statements):
+        return "grave"
+    return "unharmed" if NO_HARM in cell.statements else None
+
+
+def verdict(lines: Sequence[str]) -> Markup | None:
+    """The lines on what is better and what is worse."""
+    return h("div", [h("p", line) for line in lines], id="verdict") if lines else None

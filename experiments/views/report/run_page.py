@@ -1,0 +1,234 @@
+"""The page of one run: its answer first, then the charts over time, the checks, and how it was set up."""
+
+from typing import Any, NamedTuple
+
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.words import value_text
+from splitbrain.experiments.define.plan.short_title import short_title
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.results.anomalies import contradictions
+from splitbrain.experiments.results.anomalies.contradictions import Contradiction
+from splitbrain.experiments.results.overview.caveats import of_latencies
+from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.readings import metric_text
+from splitbrain.experiments.results.overview.results import Overview
+from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.source import Source
+from splitbrain.experiments.results.store.what_ran import what_ran
+from splitbrain.experiments.views.report import (
+    bands,
+    breaks,
+    distribution,
+    first_screen,
+    intervals,
+    lanes,
+    load,
+    messages,
+    meter_lines,
+    regions,
+    series,
+    server_logs,
+    services,
+    setup_view,
+    verdicts,
+)
+from splitbrain.experiments.views.report import charts as figures
+from splitbrain.experiments.views.report.group_outcome import GroupOutcome, group_outcome
+from splitbrain.experiments.views.report.harm_list import harm_list
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
+from splitbrain.experiments.views.report.page import Page, Section, collapsed, details_section
+from splitbrain.experiments.views.report.scene import scene, scene_of
+from splitbrain.experiments.views.report.served import strips_in, users_of
+from splitbrain.experiments.views.report.users_view import users_alone
+from splitbrain.experiments.views.report.words import table, when
+
+BY_REGION = {
+    "operations": "operations",
+    "ok": "ok",
+    "failed": "failed",
+    "unknown": "unknown_outcomes",
+    "availability": "availability",
+    "p50": "latency_p50_ms",
+    "p90": "latency_p90_ms",
+    "p99": "latency_p99_ms",
+    "p99.9": "latency_p99_9_ms",
+    "longest": "latency_max_ms",
+}
+
+
+OPEN = 3  # contradictions that are shown at first; the others are collapsed
+
+
+class Commands(NamedTuple):
+    """Shell commands that show more of a run."""
+
+    shown: dict[str, str]  # what a command does -> the command
+    recording: str | None  # repeats the run with its messages recorded
+
+
+class PageData(NamedTuple):
+    """The data of a run's page."""
+
+    drawn: dict[str, Any]
+    recorded: dict[str, Any] | None  # the messages
+    injections: list[bands.FaultImpact]
+    wrong: list[Contradiction]
+    wrong_left_out: int
+
+
+def run_page(source: Source, commands: Commands, *, most_messages: int | None = None) -> Page:
+    """The whole page of one run.
+
+    Args:
+        most_messages: a smaller maximum than usual, for a page that shares its file with others.
+    """
+    source = source._replace(stored=with_users(source.stored))
+    stored, gathered = source.stored, _gather(source, most_messages)
+    strips, strip_data = scene({stored.plan.variant or stored.plan.experiment: [scene_of(source)]})
+    together = group_outcome([stored], ())
+    results = first_screen.overview_of([_column(stored)])
+    harms = harm_list((stored.plan, stored.summary)) if stored.summary else None
+    sections = [
+        Section("strips", "What happened", strips),
+        *([Section("harms", "Harms", h("div", h("h2", "All harms"), harms))] if harms else []),
+        *([Section("violations", "Violations", _violations(gathered))] if gathered.wrong else []),
+        Section("time", "Over time", figures.over_time(gathered.drawn)),
+        Section("verdicts", "Checks", h("div", verdicts.section(stored.summary, commands.shown), together.tables())),
+        Section("latency", "Latency", _latency(source, gathered.drawn["curves"])),
+        Section("messages", "Messages", figures.space_time(commands.recording, gathered.recorded)),
+        *_services(source),
+        *server_logs.sections(stored),
+        _details(source, gathered, results),
+    ]
+    data = {"run": gathered.drawn, **strip_data} | ({"messages": gathered.recorded} if gathered.recorded else {})
+    title = f"{short_title(stored.plan.experiment, stored.plan.variant, stored.plan.matrix)}, run {stored.origin.run}"
+    return Page(title=title, head=_head(stored, results, together), sections=sections, data=data)
+
+
+def over_time(source: Source) -> tuple[Section, dict[str, Any]]:
+    """The part of the page that shows the run over time, and the data that its page must hold."""
+    drawn = _gather(source).drawn
+    return Section("time", "Over time", figures.over_time(drawn)), {"run": drawn}
+
+
+def _column(stored: StoredRun) -> Runs:
+    return Runs(stored.plan.variant or stored.plan.experiment, [stored])
+
+
+def _details(source: Source, gathered: PageData, results: Overview) -> Section:
+    stored = source.stored
+    return details_section(
+        first_screen.figures(results, users_alone(*_column(stored), users_of(source))),
+        collapsed("faults", "Faults", setup_view.faults_section(gathered.injections, stored)),
+        collapsed("regions", "Regions", regions.section(stored.plan)),
+        collapsed("plan", "Plan", _what_ran(stored), setup_view.plan_section(stored)),
+        collapsed("machine", "Machine", setup_view.machine_section(stored)),
+    )
+
+
+def _services(source: Source) -> list[Section]:
+    """The section on services; empty unless the run has several and was judged."""
+    summary, plan = source.stored.summary, source.plan
+    if summary is None or len(plan.parts) < 2:
+        return []
+    return [Section("services", "Services", services.section(plan, summary.metrics))]
+
+
+def _gather(source: Source, most_messages: int | None = None) -> PageData:
+    """Read the page's data from the recording."""
+    run = source.recording
+    injections = bands.fault_impacts(source)
+    violations, left_out = contradictions.contradictions(source)
+    users = users_of(source)
+    sent = messages.sent(source)
+    stops = messages.stops(violations, injections, sent, run.end_ns)
+    drawn = {
+        "end": run.end_ns,
+        "warmUp": run.warm_up_ns,
+        "faults": bands.bands(injections, run.topology, run.end_ns),
+        **breaks.drawn(source),
+        "levels": series.zoom_levels(users, strips_in(source), run.end_ns),
+        "dots": series.single_requests(users),
+        "users": list(strips_in(source).users),
+        "load": load.load(source),
+        "meters": meter_lines.drawn(source),
+        "lanes": lanes.lanes(run),
+        "curves": distribution.function_curves(users),
+        "stops": [stop.plain() for stop in stops],
+    }
+    recorded = messages.packed(sent, stops, run.topology, run.end_ns, most=most_messages) if sent is not None else None
+    return PageData(drawn, recorded, injections, violations, left_out)
+
+
+def _head(stored: StoredRun, results: Overview, together: GroupOutcome) -> Markup:
+    plan, harms = stored.plan, first_screen.harms_of([_column(stored)])
+    facts = [first_screen.facts_of(results), f"run {stored.origin.run}"]
+    ran_out = clients_ran_out(stored.summary.metrics) if stored.summary else None
+    return h(
+        "header",
+        first_screen.heading(short_title(plan.experiment, plan.variant, plan.matrix), facts, [stored]),
+        verdicts.banner("bad", "Not ok", " ".join(together.problems))
+        if results.ok and not together.is_met
+        else verdicts.outcome(stored),
+        first_screen.harms_table(harms),
+        first_screen.asked_for(results),
+        first_screen.failures([_column(stored)], {}),
+        h("p", with_code(f"Note: {ran_out}."), cls="note caveat") if ran_out else None,
+        cls="head answer",
+    )
+
+
+def _what_ran(stored: StoredRun) -> Child:
+    plan = stored.plan
+    chips = [h("span", f"{path} = {value_text(path, value)}", cls="chip") for path, value in plan.params.items()]
+    lines = (f"started {when(stored)}", *what_ran([(plan, stored.summary)]))
+    return [h("p", line, cls="note") for line in lines], h("div", chips, cls="params") if chips else None
+
+
+def _violations(gathered: PageData) -> Markup:
+    """The operations around each violation, drawn as intervals."""
+    about = (
+        "Each bar is an operation, from its call to its return, on the line of its client process, or the time for "
+        "which a node led. Operations that overlap may have happened in either order. Outlined in red is what can't be "
+        "explained, in blue what it contradicts. Drawn by order, not to scale."
+    )
+    cases = [
+        _case(number, contradiction, bool(gathered.recorded)) for number, contradiction in enumerate(gathered.wrong)
+    ]
+    rest = h("details", h("summary", f"{len(cases) - OPEN} more of them"), cases[OPEN:]) if len(cases) > OPEN else None
+    more = f"At least {gathered.wrong_left_out:,} more are not drawn." if gathered.wrong_left_out else None
+    parts = (cases[:OPEN], rest, h("p", more, cls="note") if more else None)
+    return h("div", h("h2", "What contradicts what"), h("p", about, cls="lead"), parts)
+
+
+def _case(number: int, contradiction: Contradiction, recorded: bool) -> Markup:
+    """One contradiction: in words, as a picture, and with a button that jumps to its messages."""
+    title = h(
+        "h3",
+        contradiction.check,
+        h("span", f" · {contradiction.about}", cls="variant") if contradiction.about else None,
+    )
+    button = h("button", "See its messages", type="button", data_stop=number, hidden=True) if recorded else None
+    return h("div", title, h("p", contradiction.words), intervals.picture(contradiction), button, cls="case")
+
+
+def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
+    """The distribution, and percentiles by the region of the clients."""
+    parts: list[Child] = [h("h2", "Latency"), figures.spread(curves)]
+    summary, topology = source.stored.summary, source.recording.topology
+    if summary is not None and summary.metrics:
+        client_regions = list(dict.fromkeys(topology.regions[client] for client in topology.clients))
+        rows = [_by_region(summary.metrics, region) for region in client_regions]
+        if len(client_regions) > 1:
+            rows.append(_by_region(summary.metrics, None))
+        parts.append(table(["clients in", *BY_REGION], rows, figures=1))
+        left_out = of_latencies(summary.metrics, summary.effects)
+        parts.append(h("p", f"In this table, {left_out}.", cls="note") if left_out else None)
+    return h("div", parts)
+
+
+def _by_region(metrics: dict[str, float], region: str | None) -> list[Child]:
+    names = (str(MetricName(metric).with_labels(region=region)) for metric in BY_REGION.values())
+    return [region or "all", *(metric_text(name, [metrics], format_metric) or "no value" for name in names)]

@@ -1,0 +1,88 @@
+"""The services on a run's page: a picture of the calls between them, and a table of requests and answers."""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.recording.services import caller
+from splitbrain.experiments.results.overview.formatting import format_metric, plain
+from splitbrain.experiments.results.overview.services import BY_CALLER, BY_SERVICE, by_service
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.call_graph import Box, picture
+from splitbrain.experiments.views.report.call_steps import steps
+from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.saturation import saturated
+from splitbrain.experiments.views.report.words import table
+
+
+class CallEdge(NamedTuple):
+    """A caller with the service that it calls. The caller is a workload of clients, or another service."""
+
+    caller: str
+    service: str
+    box: str  # the key of the caller's box in the picture
+
+    @property
+    def label(self) -> str:
+        """The suffix that selects this pair's metrics."""
+        return f"[workload={self.caller},service={self.service}]"
+
+
+def call_edges(plan: Plan, metrics: Mapping[str, float]) -> list[CallEdge]:
+    """The callers and their services in a run, clients first."""
+    names = [part.name for part in plan.parts]
+    clients = [
+        CallEdge(workload.called, workload.service or names[0], f"clients {workload.called}")
+        for workload in plan.workloads
+    ]
+    workloads = [workload.called for workload in plan.workloads]
+    calls = [CallEdge(caller(name, workloads), service, name) for name in names for service in names]
+    return [edge for edge in (*clients, *calls) if metrics.get(f"operations{edge.label}")]
+
+
+def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
+    """The picture of calls, and a table by service."""
+    edges = call_edges(plan, metrics)
+    boxes = [Box(f"clients {load.called}", load.called, counted(load.settings.get("clients", 1), "client"))
+             for load in plan.workloads]  # fmt: skip
+    saturation = saturated([part.name for part in plan.parts], metrics)
+    boxes += [
+        Box(part.name, part.name, counted(part.servers, "server"), saturation.get(part.name, "")) for part in plan.parts
+    ]
+    arrows = [(edge.box, edge.service, _arrow_label(edge, metrics)) for edge in edges]
+    labels, columns = by_service(plan, metrics, BY_SERVICE)
+    services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
+    callers = [[f"{edge.caller} → {edge.service}", *_cells(metrics, BY_CALLER, edge.label)] for edge in edges]
+    about = "Requests after the warm-up, from clients and from other services. A latency is what the caller saw."
+    return h(
+        "div",
+        h("h2", "Services"),
+        h("p", about, cls="lead"),
+        h("div", picture(boxes, arrows), cls="calls-wide"),
+        steps(boxes, arrows, saturation),
+        table(["service", *columns], services, figures=1),
+        h("details", h("summary", "By caller"), table(["caller and service", *BY_CALLER], callers, figures=1)),
+    )
+
+
+def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str) -> list[Child]:
+    return [str(format_metric(metric, metrics.get(metric + label))) for metric in columns.values()]
+
+
+def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str, str]:
+    """An arrow's label: responses per second, p99 latency (the maximum if there are few), and errors."""
+
+    def of(metric: str) -> float | None:
+        return metrics.get(metric + edge.label)
+
+    p99, most, unanswered = of("latency_p99_ms"), of("latency_max_ms"), of("unanswered")
+    slowest = (
+        f"p99 {format_metric('latency_p99_ms', p99)}"
+        if p99 is not None
+        else f"max {format_metric('latency_max_ms', most)}"
+    )
+    return (
+        str(format_metric("throughput_ops_s", of("throughput_ops_s"))),
+        slowest,
+        f"{plain(unanswered)} unanswered" if unanswered else "",
+    )

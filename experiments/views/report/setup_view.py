@@ -1,0 +1,184 @@
+"""How a run was set up: its plan with every default filled in, the file as it was given, versions and machine."""
+
+import base64
+from typing import Any
+
+import msgspec
+
+from splitbrain.chaos.schedule import names_in
+from splitbrain.experiments.define.plan import Step, encode, timeline
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.define.plan.parameters import parameters_of
+from splitbrain.experiments.measure.recording.fault_details import shown_detail
+from splitbrain.experiments.results.judge.step_records import step_records
+from splitbrain.experiments.results.overview.caveats import of_recoveries
+from splitbrain.experiments.results.overview.formatting import at, duration, plain, recovery_text
+from splitbrain.experiments.results.store import StoredRun, checksums
+from splitbrain.experiments.results.store.folder import EXPERIMENT
+from splitbrain.experiments.results.store.recorded import recording_of
+from splitbrain.experiments.results.store.summary import StepRecord, notes_on
+from splitbrain.experiments.text.decoding import decoded
+from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.views.report.bands import FaultImpact
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
+from splitbrain.experiments.views.report.words import table
+
+FAULTS_SHOWN = 200
+FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
+WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
+
+
+def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: object = None) -> Markup:
+    """The section on faults: what each one did, which were not injected, and the schedule's limits.
+
+    Programs of the first releases pass `skipped`.
+    """
+    parts: list[Child] = [h("h2", "Faults")]
+    if not rows:
+        parts.append(h("p", "No fault was injected in this run.", cls="empty"))
+    else:
+        parts.append(_faults(rows[:FAULTS_SHOWN]))
+        workloads = workloads_of(stored.plan)
+        timeout_note = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
+        if timeout_note:
+            parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
+        if len(rows) > FAULTS_SHOWN:
+            parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
+    notes = notes_on(_steps(stored, rows))
+    parts += [h("p", short_lists(note), cls="note") for note in notes[:FAULTS_SHOWN]]
+    parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
+    return h("div", parts)
+
+
+def _steps(stored: StoredRun, rows: list[FaultImpact]) -> tuple[StepRecord, ...]:
+    """What became of each step. It is computed only for a run without a summary, or of a release that stored none."""
+    effects = stored.summary.effects if stored.summary else None
+    if effects and effects.steps is not None:
+        return effects.steps
+    return step_records(stored.plan, recording_of(stored), [row.hit for row in rows])
+
+
+def _faults(rows: list[FaultImpact]) -> Markup:
+    cells: list[list[Child]] = []
+    for row in rows:
+        fault = row.fault
+        lasted = "until the end" if fault.healed_ns is None else str(duration(fault.healed_ns - fault.injected_ns))
+        recovered = recovery_text(row.recovery)
+        name = [fault.fault, h("span", fault.step, cls="more") if fault.step else None]
+        counts = (plain(row.hit.messages), plain(row.hit.operations), plain(row.hit.nodes))
+        cells.append(
+            [
+                name,
+                h("span", shown_detail(fault), cls="nodes"),
+                at(fault.injected_ns),
+                lasted,
+                recovered,
+                *counts,
+            ]
+        )
+    head = ["fault", "what it did", "at", "for", "recovery", "messages hit", "unanswered", "nodes down"]
+    caption = "Recovery: from the injection until operations succeeded again and kept succeeding. "
+    caption += "Messages hit: dropped, delayed, duplicated or corrupted. "
+    caption += "Unanswered: operations under way meanwhile that got no answer, or an error such as busy."
+    return table(head, cells, figures=2, caption=caption)
+
+
+def plan_section(stored: StoredRun) -> Markup:
+    """The resolved plan: with a file's keys, as JSON to save, and the original file."""
+    data = base64.b64encode(encode(stored.plan)).decode()
+    save = h("a", "Save plan.json", href=f"data:application/json;base64,{data}", download="plan.json")
+    anywhere = (save, " and run it anywhere: ", h("code", "splitbrain run plan.json"), ".")
+    parts: list[Child] = [
+        h("h2", "Plan"),
+        h(
+            "p",
+            "Every setting of this run with defaults filled in, except those that are none. ",
+            anywhere,
+            cls="lead",
+        ),
+        h("div", [_group(name, rows) for name, rows in _groups(stored).items()], cls="groups"),
+    ]
+    parts.append(file_given(stored))
+    plan = msgspec.json.format(msgspec.json.encode(stored.plan), indent=2).decode()
+    parts.append(h("details", h("summary", "plan.json"), h("pre", plan, tabindex="0")))
+    return h("div", parts)
+
+
+def _groups(stored: StoredRun) -> dict[str, list[tuple[str, str]]]:
+    """The settings in groups: the cluster, the system, each workload; and the schedule in words."""
+    groups: dict[str, list[tuple[str, str]]] = {}
+    for path, value in parameters_of(stored.plan).items():
+        first, _, rest = path.partition(".")
+        if path in WELL_KNOWN or first == "chaos" or value in (None, "none", "", [], (), {}):
+            continue
+        name, inner = first, rest
+        if first in ("system", "workload") and rest:
+            part, _, inner = rest.partition(".")
+            name = f"{first} {part}"
+        if rest and inner:
+            groups.setdefault(name, []).append((inner, _text(value)))
+        elif first not in ("system", "workload"):
+            groups.setdefault("run", []).append((path, _text(value)))
+    steps = [(_time_of(step), timeline.describe(step, stored.plan)) for step in stored.plan.chaos]
+    return groups | ({"chaos": steps} if steps else {})
+
+
+def _time_of(step: Step) -> str:
+    """The time of a step of the schedule."""
+    parts = [f"when {step.when}"] if step.when else [f"after {name}" for name in names_in(step.after)]
+    named = {
+        "at": (step.at_ns, None if step.at_ns is None else step.at_ns + step.jitter_ns),
+        "every": (step.every_ns,),
+        "start": (step.start_ns,),
+        "end": (step.end_ns,),
+        "for": (step.shortest_ns, step.for_ns),
+        "until": (step.until_ns,),
+    }
+    for word, ends_ns in named.items():
+        if ends_ns[-1] is not None:
+            ends = (str(duration(time_ns)) for time_ns in dict.fromkeys(ends_ns) if time_ns is not None)
+            parts.append(f"{word} {' to '.join(ends)}")
+    return ", ".join(parts) or "at its turn"
+
+
+def _group(name: str, rows: list[tuple[str, str]]) -> Markup:
+    pairs = [[h("dt", path), h("dd", text)] for path, text in rows]
+    return h("div", h("h3", name), h("dl", pairs, cls="pairs"), cls="group")
+
+
+def file_given(stored: StoredRun) -> Markup | None:
+    """A collapsible copy of the run's experiment file; None if there was none. Raises StoreError."""
+    if (stored.path / EXPERIMENT).is_symlink():  # in an untrusted folder, it could point at any local file
+        return None
+    given = checksums.read(stored.path, EXPERIMENT, checksums.load(stored.path)) or b""
+    text = decoded(given[:FILE_BYTES], "replace")
+    about = h("summary", "The experiment file, as it was given")
+    return h("details", about, h("pre", text, tabindex="0")) if text else None
+
+
+def machine_section(stored: StoredRun) -> Markup:
+    """The versions and the machine."""
+    origin, summary = stored.origin, stored.summary
+    run = [("run", origin.run), ("group", origin.group), ("commit", origin.commit or "not known")]
+    if summary is not None:
+        run.append(("took", str(duration(summary.wall_s * 1e9))))
+        if summary.virtual_s is not None:
+            run.append(("simulated", str(duration(summary.virtual_s * 1e9))))
+        run.append(("messages", plain(summary.messages)))
+        run.append(("digest", summary.digest or "none: real time does not repeat bit by bit"))
+    versions = [(name, str(version)) for name, version in origin.versions.items()]
+    machine = [(name.removesuffix("_bytes"), _machine(name, value)) for name, value in origin.machine.items()]
+    groups = (_group("this run", run), _group("versions", versions), _group("machine", machine))
+    return h("div", h("h2", "Versions and machine"), h("div", groups, cls="groups"))
+
+
+def _machine(name: str, value: Any) -> str:
+    return f"{value / 2**30:.1f} GiB" if name.endswith("_bytes") else str(value)
+
+
+def _text(value: Any) -> str:
+    if value is None:
+        return "none"
+    if isinstance(value, bool):
+        return str(value).lower()
+    return ", ".join(map(_text, value)) if isinstance(value, list | tuple) else str(value)

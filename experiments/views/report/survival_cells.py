@@ -1,0 +1,118 @@
+"""What the cells of a table of scenarios open: a panel for each design at each place. `survival.js` shows one."""
+
+import shlex
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.define.scenario import title_at
+from splitbrain.experiments.results.harms.result import Result, without_faults
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table import CALM, HarmCell
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.description import PLAN
+from splitbrain.experiments.results.store.errors import DamagedRun
+from splitbrain.experiments.results.survival.table import Scenario, Survival
+from splitbrain.experiments.text.short_path import near
+from splitbrain.experiments.views.report import first_screen, side_sections, verdicts
+from splitbrain.experiments.views.report.harm_list import harm_list
+from splitbrain.experiments.views.report.harm_strips import strips_of
+from splitbrain.experiments.views.report.markup import Markup, h
+from splitbrain.experiments.views.report.scene import scene, with_strips
+
+MOST_SCENES = 400  # runs with strips; the gravest come first
+
+
+class Panel(NamedTuple):
+    """One design under one scenario at one place."""
+
+    design: str
+    title: str  # of the scenario and the place
+    result: Result
+    beside: Sequence[Result]  # those whose strips it shows: its own, and in a comparison the other sides'
+
+
+def opened_run(result: Result) -> Run:
+    """The run of which a cell says its first harm."""
+    return (result.shown[0].seed if result.shown else result.typical).run
+
+
+def anchor_of(result: Result) -> str:
+    """The id of the panel of these runs."""
+    return f"cell-{min(seed.run[1].run for seed in result.seeds)}"
+
+
+def panels_of(survival: Survival, of_design: str, *, is_comparison: bool) -> Iterator[Panel]:
+    """Those of a table. `of_design` is empty unless the page has a table for each design."""
+    for scenario in survival.rows:
+        is_calm = scenario is survival.calm
+        for title, results in _places(scenario, is_calm=is_calm):
+            for design, result in zip(survival.designs, results, strict=True):
+                if result:
+                    beside = list(filter(None, results)) if is_comparison else [result]
+                    name = f"{of_design}, {design}" if of_design else design
+                    yield Panel(name, CALM if is_calm else title, result, beside)
+
+
+def _places(scenario: Scenario, *, is_calm: bool) -> Iterator[tuple[str, list[Result | None]]]:
+    """The title of each place, and each design's result there."""
+    columns = [
+        {one.name: without_faults(one.runs) if is_calm else one.result for one in cell.places}
+        for cell in scenario.cells
+    ]
+    for name in dict.fromkeys(name for column in columns for name in column):
+        yield title_at(scenario.title, name), [column.get(name) for column in columns]
+
+
+def opener(survival: Survival) -> Callable[[HarmCell], str | None]:
+    """Gives the anchor of a cell. Without a calm scenario, the first row has no runs of its own."""
+    return lambda cell: anchor_of(cell.result) if cell.result and (survival.calm or not cell.result.is_usual) else None
+
+
+def read_scenes(
+    panels: Sequence[Panel], by_id: Mapping[str, StoredRun], read_scene: Callable[[Path], dict[str, Any]]
+) -> tuple[Markup, dict[str, Any]]:
+    """The frame for a panel's strips, and their data by the id of the run. Raises DamagedRun."""
+    names, read = {}, {}
+    for panel in sorted(panels, key=lambda one: one.result.gravity, reverse=True)[:MOST_SCENES]:
+        summary = opened_run(panel.result)[1]  # unlike the stored one, it is measured against the calm run
+        run, pools = summary.run, summary.users.pools if summary.users else ()
+        try:
+            strips = strips_of(replace(by_id[run], summary=summary), (pool.groups for pool in pools))
+            names[run], read[run] = panel.design, [with_strips(read_scene(by_id[run].path), strips)]
+        except DamagedRun:
+            raise
+        except (StoreError, OSError):
+            continue
+    frame, data = scene(read)
+    by_run = {one["name"]: one | {"name": names[one["name"]]} for one in data.get("scene", ())}
+    return h("template", frame, id="scene-frame"), by_run
+
+
+def drawn(panel: Panel, by_id: Mapping[str, StoredRun], pages: Mapping[str, str], scenes: Mapping[str, Any]) -> Markup:
+    """The harms of a panel's run, what its fault made fail in any seed, and commands. The script adds its strips."""
+    plan, summary = opened_run(panel.result)
+    ids = [seed.run[1].run for seed in panel.result.seeds]
+    failed = [by_id[seed.run[1].run] for seed in panel.result.seeds if seed.of_kinds("check") or not seed.run[1].ok]
+    opened = [opened_run(result)[1].run for result in panel.beside]
+    folder = near(by_id[summary.run].path)
+    commands = {
+        f"The whole page of run {summary.run}": shlex.join(["splitbrain", "report", folder, "--open"]),
+        "Run it again": shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"]),
+    }
+    title = f"{panel.design}: {panel.title}" + f", seed {plan.seed}" * (len(ids) > 1)
+    lacking = f"Strips are missing: a recording can't be read, or the page is at its limit of {MOST_SCENES} runs."
+    return h(
+        "div",
+        h("div", h("h2", title), harm_list((plan, summary), with_usual=panel.result.is_usual)),
+        None if all(run in scenes for run in opened) else h("p", lacking, cls="note caveat"),
+        first_screen.failures([Runs(panel.design, failed)], pages, is_whole_page=False),
+        h("p", "Runs: ", [(side_sections.run_link(run, pages), " ") for run in ids], cls="note"),
+        verdicts.command_list(commands),
+        id=anchor_of(panel.result),
+        cls="cell",
+        data_runs=" ".join(opened),
+    )

@@ -1,0 +1,62 @@
+"""Latency against staleness, with a dot for each variant or point of a sweep: what a faster answer costs."""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.tradeoff import LATENCY, STALE, Point, points_of
+from splitbrain.experiments.views.report.axes import Axis, grid_line, linear_ticks
+from splitbrain.experiments.views.report.markup import Markup, h
+from splitbrain.experiments.views.report.page import Section
+from splitbrain.experiments.views.report.sweep_chart import HEIGHT_PX, vertical_axis
+
+TITLE = "Latency against staleness"
+LINE_PX = 15
+MOST_NAMES = HEIGHT_PX // LINE_PX
+
+
+def tradeoff_section(sides: Sequence[Runs]) -> list[Section]:
+    """The section of a comparison's page; none unless its sides differ in stale reads."""
+    points = points_of({name: [run.summary.metrics for run in runs if run.summary] for name, runs in sides})
+    return [Section("staleness", "Staleness", h("div", h("h2", TITLE), tradeoff_chart(points)))] if points else []
+
+
+def tradeoff_chart(points: Sequence[Point]) -> Markup:
+    """The chart of points that are sorted by latency."""
+    shares = linear_ticks(0, max(point.stale_share for point in points))
+    x = Axis(0, shares[-1], start=2, end=94)
+    latencies_ms, y = vertical_axis([0, points[-1].latency_ms])
+    marks = (
+        [grid_line(y.px(tick), str(format_metric(LATENCY, tick))) for tick in latencies_ms],
+        [
+            h("text", str(format_metric(STALE, tick)), x=x.percent(tick), y=HEIGHT_PX + 20, cls="middle")
+            for tick in shares
+        ],
+        h("text", "stale reads", x="50%", y=HEIGHT_PX + 42, cls="middle strong"),
+        h("g", [_dot(point, x, y) for point in points], style="color:var(--kind-0)"),
+        _names(points, x, y) if len(points) <= MOST_NAMES else None,
+    )
+    note = "A dot is the median over the seeds of one setting; point at it for its figures. Lower left is better."
+    return h(
+        "figure",
+        h("figcaption", "mean latency"),
+        h("svg", marks, height=HEIGHT_PX + 48, role="img", aria_label=TITLE, cls="sweep"),
+        h("p", note, cls="note"),
+    )
+
+
+def _dot(point: Point, x: Axis, y: Axis) -> Markup:
+    title = f"{point.name}: {format_metric(LATENCY, point.latency_ms)}, {format_metric(STALE, point.stale_share)} stale"
+    return h("circle", h("title", title), cx=x.percent(point.stale_share), cy=y.px(point.latency_ms), r=5)
+
+
+def _names(points: Sequence[Point], x: Axis, y: Axis) -> Iterator[Markup]:
+    """Each name on a line of its own, so that none overlap at any width, and joined to its dot."""
+    top_px = float(HEIGHT_PX + LINE_PX // 2)
+    for index, point in enumerate(points):
+        dot_px, position = y.px(point.latency_ms), x.position(point.stale_share)
+        top_px = max(min(dot_px, top_px - LINE_PX), (len(points) - index - 1) * LINE_PX)
+        side, anchor = (1, "start") if position < 50 else (-1, "end")
+        left = f"{position + 3 * side:.2f}%"
+        yield h("line", x1=x.percent(point.stale_share), y1=dot_px, x2=left, y2=top_px, stroke="var(--faint)")
+        yield h("text", point.name, x=left, dx=3 * side, y=top_px + 4, text_anchor=anchor, cls="strong")

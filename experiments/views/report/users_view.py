@@ -1,0 +1,80 @@
+"""The table of users on a page. A cell that is better or worse than the baseline's says so in a word."""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.experiments.compare.cells import Cells
+from splitbrain.experiments.compare.comparison import Comparison, Side
+from splitbrain.experiments.compare.screen import lines_of
+from splitbrain.experiments.compare.sections import sections_of
+from splitbrain.experiments.compare.stored_tables import tables_of
+from splitbrain.experiments.compare.user_changes import Section
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.markup import Markup, h
+
+MOST_OPEN = 2  # tables, where the sides share several variants or matrix points
+
+
+def users_compared(comparison: Comparison) -> Markup | None:
+    """A table for each part of a comparison."""
+    drawn = [
+        _drawn(part, sections) for part in comparison.parts if (sections := [one for one in part.users if one.is_main])
+    ]
+    if rest := drawn[MOST_OPEN:]:
+        drawn[MOST_OPEN:] = [h("details", h("summary", counted(len(rest), "more table")), rest)]
+    return h("div", drawn, id="users") if drawn else None
+
+
+def every_user(comparison: Comparison) -> list[Markup]:
+    """The tables with every fault and every change."""
+    return [_drawn(part, part.users) for part in comparison.parts if part.users]
+
+
+def is_judged(run: StoredRun) -> bool:
+    """Whether a run's users count: it is complete, and its machine kept up."""
+    return run.state == "complete" and run.summary is not None and not run.summary.too_small
+
+
+def users_alone(name: str, runs: Sequence[StoredRun], loaded: Table | None = None) -> Markup | None:
+    """The table of runs that are compared with nothing. `loaded` is that of the only run, if the caller has it."""
+    judged = filter(is_judged, runs)
+    tables = {run.origin.run: loaded for run in judged} if loaded else tables_of(judged)[0]
+    if not tables:
+        return None
+    side = Side(letter="a", name=name, title=name, label=name, runs=(), seeds=())
+    sections = tuple(sections_of(Cells({"a": runs}, tables), {}))
+    return users_compared(Comparison(identical=False, sides=(side,), differs=(), judged=(), metrics=(), users=sections))
+
+
+def _drawn(part: Comparison, sections: Sequence[Section]) -> Markup:
+    titles = (f"by users, {part.point_title}" if part.point else "by users", *(side.title for side in part.sides))
+    head = h("thead", h("tr", [h("th", title, scope="col") for title in titles]))
+    table = h("table", head, [h("tbody", _rows(section)) for section in sections], cls="users")
+    legend = " ".join(_legend(part, sections))
+    frame = h("div", table, cls="scroll", tabindex="0", role="region", aria_label="Table of users")
+    return h("div", frame, h("p", legend, cls="note") if legend else None)
+
+
+def _legend(part: Comparison, sections: Sequence[Section]) -> Iterator[str]:
+    marks = {change.mark for section in sections for row in section.rows for change in row.changes if change} - {""}
+    if marks:
+        yield f"“Better” and “worse” compare with {part.title('a')}."
+    if marks - {"better", "worse"}:
+        yield "“?”: too few seeds to be sure."
+    if len(sections) < len(part.users) and len(part.sides) > 1:
+        yield "Details has more rows."
+
+
+def _rows(section: Section) -> Iterator[Markup]:
+    heading, *lines = lines_of(section)
+    yield h("tr", h("th", heading.title, scope="rowgroup", colspan=1 + len(lines[0].cells)))
+    for line in lines:
+        yield h("tr", h("th", line.title, scope="row", cls="inner"), [_cell(cell) for cell in line.cells])
+
+
+def _cell(cell: VariantCell) -> Markup:
+    word = "better" if cell.mark in ("better", "probably better") else "worse"
+    value = h("span", h("span", cell.value, cls="still"), [" ", h("small", f"({cell.range})")] if cell.range else None)
+    return h("td", value, " ", h("em", cell.mark), cls=word) if cell.mark else h("td", value)

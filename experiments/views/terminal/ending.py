@@ -1,0 +1,152 @@
+"""How the screen of a group ends: with the sentence on two designs, or with the table of more."""
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.define.plan.scenarios import has_designs
+from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.store.folder import origin_of
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.text.bad_request import BadRequest
+
+if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, so the methods import what they need
+    from rich.text import Text
+
+    from splitbrain.experiments.compare.comparison import Comparison
+    from splitbrain.experiments.results.harms.table import HarmRow, HarmTable
+
+_Rows: TypeAlias = dict[str, tuple[str, ...]]  # by title, the text of each design
+
+
+class _OfTwo(NamedTuple):
+    """All that a screen shows of the comparison of two designs. The store's cache keeps it."""
+
+    sentences: list[str]
+    more: _Rows  # as in `HarmTable`
+    beside_captions: _Rows
+
+
+class Ending:
+    """The comparison of a group's designs, or why there is none. Without runs, it is that of a single design."""
+
+    def __init__(self, done: Sequence[Finished] = (), metrics: Sequence[str] = ()) -> None:
+        self._done, self._metrics = done, metrics
+
+    @property
+    def is_table(self) -> bool:
+        return self._of_table is not None
+
+    @property
+    def replaces_cells(self) -> bool:
+        """Whether the designs are so many that only `show` and `--full` have their cells."""
+        if self._of_table is None:
+            return False
+        from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
+
+        return len(self._of_table.sides) > MOST_WITH_CELLS
+
+    def lines(self, width: int) -> "list[Text]":
+        """The sentences or the table, for a terminal."""
+        if self._of_table is not None:
+            from splitbrain.experiments.compare.view import ending_lines
+
+            return ending_lines(self._of_table, width)
+        from rich.text import Text
+
+        from splitbrain.experiments.results.harms.layout import wrapped
+
+        return [Text(line, "bold") for text in self._sentences() for line in wrapped(text, width)]
+
+    def markdown(self) -> list[str]:
+        """The same in Markdown. It begins with an empty line."""
+        from splitbrain.experiments.compare.design_lines import markdown_table
+        from splitbrain.experiments.compare.design_table import design_table
+        from splitbrain.experiments.results.harms.markdown import paragraphs
+
+        if self._of_table is not None:
+            return ["", *markdown_table(design_table(self._of_table))]
+        return list(paragraphs(self._sentences()))
+
+    def with_numbers(self, table: "HarmTable") -> "HarmTable":
+        """The table of two designs, with the usual numbers and the sentence's figures before its further rows."""
+        if self._of_two is None or len(table.designs) != 2:
+            return table
+        further = (row for row in table.more if row.title not in self._of_two.more)
+        more = (*_rows_of(self._of_two.more), *further)
+        return table._replace(more=more, beside_captions=_rows_of(self._of_two.beside_captions))
+
+    def to_json(self) -> dict[str, Any]:
+        """The key `verdict`; empty for a single design."""
+        if not self._done:
+            return {}
+        from splitbrain.experiments.compare.designs import no_verdict, verdict_record
+
+        compared = self._compared
+        return no_verdict(compared) if isinstance(compared, Exception) else verdict_record(compared)
+
+    def _sentences(self) -> list[str]:
+        return self._of_two.sentences if self._of_two else list(self.to_json().get("sentences", ()))
+
+    @cached_property
+    def _compared(self) -> "Comparison | BadRequest | StoreError":
+        from splitbrain.experiments.compare.designs import compare_designs
+
+        try:
+            return compare_designs([replace(open_run(run.path), plan=run.plan) for run in self._done], self._metrics)
+        except (BadRequest, StoreError) as error:
+            return error
+
+    @cached_property
+    def _of_table(self) -> "Comparison | None":
+        """The comparison, if it is of more than two designs."""
+        if not self._done or self._of_two or isinstance(self._compared, Exception):
+            return None
+        return self._compared
+
+    @cached_property
+    def _of_two(self) -> _OfTwo | None:
+        """None unless two designs are compared. If it is cached, no run is opened, and no comparison is built."""
+        if not self._done:
+            return None
+        from splitbrain.experiments.results.store.derived import remembered_of_runs
+        from splitbrain.experiments.results.store.lost import lost_runs
+
+        try:
+            runs = list(map(_without_summary, self._done))
+            inputs = "ending", self._metrics, lost_runs(runs)
+        except StoreError:
+            return self._compare_two()
+        return remembered_of_runs(runs, inputs, _OfTwo | None, self._compare_two)
+
+    def _compare_two(self) -> _OfTwo | None:
+        from splitbrain.experiments.compare.answer import verdict
+        from splitbrain.experiments.compare.design_table import has_design_table
+        from splitbrain.experiments.compare.tables import number_rows
+
+        if isinstance(self._compared, Exception) or has_design_table(self._compared):
+            return None
+        table = number_rows(self._compared)
+        return _OfTwo(verdict(self._compared), _texts_of(table.more), _texts_of(table.beside_captions))
+
+
+def ending_of(done: Sequence[Finished], metrics: Sequence[str] = ()) -> Ending:
+    """The ending that compares the designs of some runs, by `metrics` if there are any."""
+    return Ending(done, metrics) if has_designs(run.plan for run in done) else Ending()
+
+
+def _without_summary(run: Finished) -> StoredRun:
+    """Raises StoreError."""
+    return StoredRun(path=run.path, plan=run.plan, origin=origin_of(run.path), state=run.summary.state, summary=None)
+
+
+def _texts_of(rows: "Sequence[HarmRow]") -> _Rows:
+    return {row.title: tuple(cell.text for cell in row.cells) for row in rows}
+
+
+def _rows_of(texts: _Rows) -> "tuple[HarmRow, ...]":
+    from splitbrain.experiments.results.harms.table import plain_row
+
+    return tuple(plain_row(title, of_designs) for title, of_designs in texts.items())

@@ -1,0 +1,65 @@
+"""The JSON result of a command that ran several runs."""
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.output import Case, is_json_output
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.results.survival.table import Survival
+
+
+def judged_together(done: Sequence[Finished], *, whole: bool) -> GroupJudgement:
+    """Judge the runs of a group as a whole. An incomplete group is never ok."""
+    return judgement_of(((run.plan, run.summary) for run in done), is_whole=whole)
+
+
+def group_cases(together: GroupJudgement) -> Iterator[Case]:
+    """A test case for each expectation and claim of a group."""
+    from splitbrain.experiments.results.overview.broken import Broken
+    from splitbrain.experiments.results.overview.check_results import result_word  # lazy: --json output needs no words
+    from splitbrain.experiments.results.overview.claim_words import measured_text, verdict_text
+    from splitbrain.experiments.results.overview.measured import judged_by
+
+    for line in together.expected:
+        broken = Broken(f'the expectation "{line.text}"', result_word(line.holds), judged_by(line, {}))
+        yield Case(line.text, () if line.holds is True else [broken.text])
+    for claim in together.claims:
+        problem = f'the claim "{claim.says}": {verdict_text(claim)}; measured: {measured_text(claim)}'
+        yield Case(f"claim {claim.id}", () if claim.as_declared else [problem])
+
+
+def survival_in(done: Sequence[Finished]) -> "Survival | None":
+    """The table of designs under scenarios, if these runs have one."""
+    if not done or not scenario_of(done[0].plan):
+        return None
+    from splitbrain.experiments.results.survival.builder import survival_of  # lazy: most groups have no scenarios
+
+    return survival_of((run.plan, run.summary) for run in done)
+
+
+def table_cases(done: Sequence[Finished]) -> Iterator[Case]:
+    """A test case whose output is the table of scenarios, if there is one. The cases of the runs fail."""
+    if table := survival_in(done):
+        from splitbrain.experiments.results.survival.markdown import group_lines  # lazy: most groups have no scenarios
+
+        yield Case("the table of scenarios", (), output="\n".join([*group_lines(table), *ending_of(done).markdown()]))
+
+
+def group_document(done: Sequence[Finished], group: str, together: GroupJudgement) -> dict[str, Any]:
+    """What `--json` prints of a group."""
+    verdict = ending_of(done).to_json() if is_json_output() else None  # a screen compares the designs when it is drawn
+    return {
+        "runs": [run.summary.contract() for run in done],
+        "group": group,
+        "expect": msgspec.to_builtins(together.expected),
+        "claims": msgspec.to_builtins(together.claims),
+        "ok": together.ok,
+        **({"verdict": verdict} if verdict else {}),
+    } | ({"scenarios": table.to_json()} if (table := survival_in(done)) else {})

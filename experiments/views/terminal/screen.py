@@ -1,0 +1,127 @@
+"""The screen of `run` and `sweep`. It has a fixed shape, and ends with its answer."""
+
+import shlex
+from collections.abc import Iterator, Sequence
+from enum import IntEnum
+from functools import cache, partial
+from itertools import product
+
+from rich.cells import cell_len
+from rich.console import Console
+from rich.text import Text
+
+from splitbrain.experiments.define.plan.repeatable import known_to_repeat
+from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.judge.group import GroupJudgement
+from splitbrain.experiments.results.overview.fitting import COLUMNS, LINES, Lines, height, print_lines
+from splitbrain.experiments.results.overview.metric_lines import metric_rows, usual_rows
+from splitbrain.experiments.results.overview.readings import USUAL
+from splitbrain.experiments.results.overview.results import Overview, overview
+from splitbrain.experiments.results.store.what_ran import what_ran_in_short
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.group_view import more_and_page, side_by_side, store_option_of
+from splitbrain.experiments.views.terminal.harms_view import MOST_SIDE_BY_SIDE, HarmsView, width_of
+from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, replay_of
+from splitbrain.experiments.views.terminal.screen_notes import as_expected_lines, problem_lines
+from splitbrain.experiments.views.terminal.strips_view import strip_lines
+
+FEW_LINES = 24  # for one or two designs, if their table allows it
+
+
+class Form(IntEnum):
+    """A screen takes the first form that fits, or else the last. Each lacks what those before it lack, but no harm."""
+
+    WHOLE = 0
+    NO_CONTEXT = 1  # the description, what went as the file expects, and the metrics that repeat the table
+    NO_LEADERS = 2  # their strips
+    DENSE = 3  # for one or two designs, the empty lines
+    ONE_STRIP = 4  # for each of many designs
+    NO_CHART = 5  # a command's own
+
+
+def print_screen(
+    out: Console,
+    done: Sequence[Finished],
+    group: str,
+    together: GroupJudgement,
+    *,
+    total: int,
+    chart: Sequence[str] = (),
+    more: Sequence[str] = (),
+    metrics: Sequence[str] = (),
+    is_whole: bool = False,
+) -> None:
+    """Print the results of one run or of a group.
+
+    Args:
+        chart: a command's own chart, which only the last form lacks.
+        more: a command's own lines.
+        metrics: the only ones by which its designs are compared.
+        is_whole: take the first form, however long it is.
+    """
+    by_variant, width = side_by_side(done), out.width if is_whole else width_of(out)
+    variants = {name: [(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
+    results, harms = overview(variants, total=total, is_group_ok=together.is_met), HarmsView.of(variants, width)
+    ending = ending_of(done, metrics)
+    is_few, has_cells = len(variants) <= MOST_SIDE_BY_SIDE, is_whole or not ending.replaces_cells
+    setup = what_ran_in_short([(run.plan, run.summary) for run in done], width)
+    descriptions = [" ".join(text.split()) for text in results.descriptions]
+    remarks = [*problem_lines(by_variant, together), *more, *_commands(done, group, total, width)]
+    answer = ending.lines(width)
+    usual = usual_rows(variants) if len(variants) == 1 and harms.has_requests else []
+
+    @cache
+    def table(*, has_context: bool) -> list[Text]:
+        if not has_cells:
+            return []
+        named = metric_rows(results, is_brief=not has_context) if is_few else []
+        rows = {row.name: row for row in (*usual, *named)}
+        return harms.table_lines(list(rows.values()), ending=ending, in_words=is_whole)
+
+    strips_in = cache(partial(strip_lines, variants, width))
+
+    def draw(form: Form) -> list[Text | str]:
+        has_context, is_short = form < Form.NO_CONTEXT, form >= Form.NO_CHART
+        parts: list[Lines] = [
+            [_heading(results, untested_count(harms.table), width), *descriptions * has_context, *setup],
+            () if is_short else chart,
+        ]
+        if has_cells:
+            parts.append(strips_in(has_leaders=form < Form.NO_LEADERS, is_brief=form >= Form.ONE_STRIP and not is_few))
+        parts += [
+            table(has_context=has_context and is_few),
+            [*(as_expected_lines(by_variant, together, results) if has_context else ()), *remarks],
+            answer,
+        ]
+        return _joined(parts, [] if is_few and form >= Form.DENSE else [""])
+
+    # The usual numbers and the table of designs push nothing else off the screen.
+    sizes = [FEW_LINES + len(USUAL), LINES + len(USUAL)] if is_few else [LINES + len(answer)]
+    for most, form in product(sizes, Form):
+        lines = draw(form)
+        if is_whole or height(lines, max(width, COLUMNS)) <= most:
+            break
+    print_lines(out, lines)
+
+
+def _joined(parts: Sequence[Lines], gap: Sequence[str]) -> list[Text | str]:
+    return [line for part in parts if part for line in (*gap, *part)][len(gap) :]
+
+
+def _heading(results: Overview, untested: str, width: int) -> Text:
+    verdict = Text(results.verdict, style=GREEN if results.ok else RED).append(untested, YELLOW)
+    gap = max(2, min(width, COLUMNS) - cell_len(results.title) - len(verdict))
+    return Text.assemble((results.title, "bold"), " " * gap, verdict)
+
+
+def _commands(done: Sequence[Finished], group: str, total: int, width: int) -> Iterator[str]:
+    """A single run's digest, and the commands that repeat a failure, show more, and open the page."""
+    if not done:
+        return
+    first = min(done, key=lambda run: run.summary.ok)
+    if total == 1 and first.summary.digest:
+        yield f"digest: {first.summary.digest[:16]} (a hash of all events; equal for identical runs)"
+    if not first.summary.ok:
+        yield replay_of(first.path, fabric=first.plan.fabric, repeats=known_to_repeat(first.plan))
+    yield from more_and_page(shlex.quote(group or first.summary.run) + store_option_of(first.path.parent), width)

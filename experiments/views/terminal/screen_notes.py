@@ -1,0 +1,208 @@
+"""The lines below the tables of `run`: what went as expected, what did not pass, claims, and warnings."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
+from typing import TypeAlias
+
+from rich.text import Text
+
+from splitbrain.experiments.measure.metrics import own_among
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out, clients_ran_out_in
+from splitbrain.experiments.measure.metrics.reading import may_hide_losses
+from splitbrain.experiments.results.anomalies.anomaly import lines_of
+from splitbrain.experiments.results.judge.claims import JudgedClaim
+from splitbrain.experiments.results.judge.group import GroupJudgement
+from splitbrain.experiments.results.overview import caveats
+from splitbrain.experiments.results.overview.broken import Broken, all_broken, untested_in
+from splitbrain.experiments.results.overview.check_results import (
+    EXPECTED_FAILURE,
+    FAILED,
+    PASSED,
+    UNKNOWN,
+    check_results,
+    result_word,
+)
+from splitbrain.experiments.results.overview.claim_words import measured_text, verdict_text
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.fitting import Lines
+from splitbrain.experiments.results.overview.measured import judged_by, references
+from splitbrain.experiments.results.overview.results import Overview, named_metrics
+from splitbrain.experiments.results.store.summary import untested_line
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.terminal.run_view import RED, YELLOW
+
+ByVariant: TypeAlias = Mapping[str, Sequence[Finished]]
+
+MOST_FAILURES = 6
+MOST_STATEMENTS = 6  # of claims
+MOST_MET = 2  # expectations; if more passed, they are only counted
+MOST_EXPECTED = 2  # failures that the file expects
+MOST_NOTES = 4
+MOST_REMARKS = 3  # several variants get one, since theirs mostly differ only in numbers
+MOST_NAMES = 4  # variants with the same result
+BY_ROUTES = ("stale_", "availability", "uptime", "downtime_ms")  # how the metrics begin that Dynamo's routes change
+
+
+def as_expected_lines(variants: ByVariant, together: GroupJudgement, results: Overview) -> Lines:
+    """The met expectations, and why expected failures happened."""
+    texts = [row.name for row in results.expectations if all(cell.mark in ("", "ok") for cell in row.cells)]
+    texts += [line.text for line in together.expected if line.holds is True]
+    met = {expectation_words(text): _pass_text(text, variants) for text in texts}
+    if len(met) > MOST_MET:
+        yield f"{counted(len(met), 'expectation')} passed"
+    else:
+        yield from (f"expect: {words}: {result}" for words, result in met.items())
+    expected = _once(
+        (where, _failure(run, one, is_brief=True))
+        for where, run, one in _broken(variants)
+        if one.outcome == EXPECTED_FAILURE
+    )
+    if len(expected) <= MOST_EXPECTED:  # the table has them all
+        yield from (f"as expected: {text}" for text in expected)
+
+
+def _pass_text(text: str, variants: ByVariant) -> str:
+    """The result of a met expectation, with a reservation if it rests on final reads that can't show every loss."""
+    for run in chain.from_iterable(variants.values()):
+        if run.plan.final is None or text not in (*run.plan.expect, *run.plan.group_expect):
+            continue
+        for metric in references(text):
+            is_of_run = metric.variant in (None, run.plan.variant)
+            if is_of_run and may_hide_losses(metric.name + metric.labels, run.summary.metrics):
+                return f"{PASSED}, but a register can hide a loss"
+    return PASSED
+
+
+def problem_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
+    """The claims, why runs are not ok, and the warnings. No screen is too small for these."""
+    yield from _claims(together.claims)
+    yield from (line for text in _failures(variants, together) for line in text.split())
+    untested = untested_line(untested_in((run.plan, run.summary) for runs in variants.values() for run in runs))
+    notes, remarks = _note_lines(variants, _notes), remark_lines(variants)
+    shown = [*notes[:MOST_NOTES], *remarks[: MOST_REMARKS if len(variants) == 1 else 1]]
+    if more := len(notes) + len(remarks) - len(shown):
+        shown[-1] += f" (and {counted(more, 'more note')})"
+    yield from (Text(line, style=YELLOW) for line in (untested, _ran_out(variants), *shown) if line)
+
+
+def _failures(variants: ByVariant, together: GroupJudgement) -> Iterator[Text]:
+    """What did not pass, by its first run in each variant. Only the first failed check has its operations."""
+    found = sorted(_broken(variants), key=lambda one: one[2].outcome != FAILED)
+    unexpected = [one for one in found if one[2].outcome != EXPECTED_FAILURE]
+    texts = _once((where, _failure(run, one, is_brief=index > 0)) for index, (where, run, one) in enumerate(unexpected))
+    of_group = (line for line in together.expected if line.holds is not True)
+    texts += [Broken(line.text, result_word(line.holds), judged_by(line, {})).text for line in of_group]
+    yield from (Text(text, style="" if together.ok else RED) for text in _first(texts, MOST_FAILURES, "result"))
+
+
+def _once(texts: Iterable[tuple[str, str]], *, unless_in: int = 0) -> list[str]:
+    """Each text once, after the places that have it, unless it is in that many."""
+    places: dict[str, list[str]] = {}
+    for where, text in dict.fromkeys(texts):
+        places.setdefault(text, []).append(where)
+    return [
+        text if len(where) == unless_in > 1 else _placed("; ".join(_first(where, MOST_NAMES, "variant")), text)
+        for text, where in places.items()
+    ]
+
+
+def _broken(variants: ByVariant) -> Iterator[tuple[str, Finished, Broken]]:
+    """Each result that is not a pass, with its first run in each variant and the words that name that run.
+
+    An unknown result comes only once, since the table says which variants have it.
+    """
+    found: dict[tuple[str, str, str], list[tuple[str, Finished, Broken]]] = {}
+    for variant, runs in variants.items():
+        for run in runs:
+            results = check_results(run.summary.verdicts, run.summary.expect, ok=run.summary.ok)
+            unknown = (Broken(*one) for one in results if one.result == UNKNOWN)
+            for broken in dict.fromkeys((*all_broken(run.summary), *unknown)):
+                key = (broken.name, broken.outcome, "" if broken.outcome == UNKNOWN else variant)
+                found.setdefault(key, []).append((variant, run, broken))
+    for (variant, run, broken), *others in found.values():
+        more = sum(variant == other for other, *_ in others)
+        where = _where(variant, run, variants) + f" and {more} more" * bool(more)
+        yield where, run, _without_scope(broken, run) if len(variants) > 1 else broken
+
+
+def _without_scope(broken: Broken, run: Finished) -> Broken:
+    """An expectation without the variants before its colon, for a line that begins with the variant."""
+    is_expectation = any(line.text == broken.name for line in run.summary.expect)
+    return broken._replace(name=broken.name.split(":", 1)[-1].strip()) if is_expectation else broken
+
+
+def _where(variant: str, run: Finished, variants: ByVariant) -> str:
+    parts = [variant] * (len(variants) > 1) + [f"seed {run.plan.seed}"] * (len(variants[variant]) > 1)
+    return ", ".join(parts)
+
+
+def _placed(where: str, text: str) -> str:
+    return f"{where}: {text}" if where else text
+
+
+def _failure(run: Finished, broken: Broken, *, is_brief: bool) -> str:
+    if broken.name not in run.summary.verdicts:
+        return "; ".join((broken.text, *caveats.caveats(broken.name, run.summary.metrics)))
+    anomaly = run.summary.anomalies.get(broken.name)
+    lines = lines_of(anomaly) if anomaly else [broken.text]
+    return "\n".join(lines[:1] if is_brief else lines)
+
+
+def _claims(claims: Sequence[JudgedClaim]) -> Iterator[Text]:
+    """How many statements hold, with the measurements of those that don't, or that the file declares otherwise."""
+    if claims:
+        holding = sum(claim.verdict == "holds" for claim in claims)
+        yield Text(f"claims: {holding} of {counted(len(claims), 'statement')} {'holds' if holding == 1 else 'hold'}")
+    notable = [claim for claim in claims if claim.verdict != "holds" or not claim.as_declared]
+    for claim in sorted(notable, key=lambda claim: claim.as_declared)[:MOST_STATEMENTS]:
+        line = f'  "{claim.says}": {verdict_text(claim)}; measured {measured_text(claim)}'
+        yield Text(line, style="" if claim.as_declared else RED)
+
+
+def _ran_out(variants: ByVariant) -> str:
+    measured = {name: [run.summary.metrics for run in runs] for name, runs in variants.items()}
+    runs = [metrics for of_variant in measured.values() for metrics in of_variant]
+    return clients_ran_out(runs[0]) if len(runs) == 1 else clients_ran_out_in(measured)
+
+
+def remark_lines(variants: ByVariant) -> list[str]:
+    """The remarks on what faults did, such as those that hit nothing."""
+    return _note_lines(variants, _remarks)
+
+
+def _note_lines(variants: ByVariant, notes_in: Callable[[Finished], Iterable[str]]) -> list[str]:
+    """The notes of each variant's first run that has any; those of its other runs mostly differ only in numbers."""
+    notes = []
+    for variant, runs in variants.items():
+        if run := next((run for run in runs if any(notes_in(run))), None):
+            notes += [(_where(variant, run, variants), note) for note in notes_in(run)]
+    return [f"note: {text}" for text in _once(notes, unless_in=len(variants))]
+
+
+def _remarks(run: Finished) -> Iterator[str]:
+    if effects := run.summary.effects:
+        yield from (remark for remark in run.summary.remarks_beside_harms if remark != effects.recovery_note)
+
+
+def _notes(run: Finished) -> Iterator[str]:
+    """A run's notes, and why a metric of its file has no value."""
+    summary = run.summary
+    unmet = (metric.name for line in summary.expect if line.holds is False for metric in references(line.text))
+    if any(name.startswith(BY_ROUTES) for name in unmet) and any(
+        part.system.settings.get("avoid_silent") for part in run.plan.parts
+    ):
+        yield "if the expectations rely on Dynamo's routes before 0.12 (`avoid_silent`), add `defaults: 3`"
+    yield from (short_lists(note) for note in summary.notes if note != clients_ran_out(summary.metrics))
+    explained = {broken.because for broken in all_broken(summary)}
+    named = (*named_metrics([run.plan]), *own_among(summary.no_value))
+    for name in dict.fromkeys(name for name in named if name in summary.no_value):
+        if not any(summary.no_value[name] in because for because in explained):
+            yield f"no value for {name}: {summary.no_value[name]}"
+
+
+def _first(lines: Sequence[str], most: int, noun: str) -> Sequence[str]:
+    if len(lines) <= most:
+        return lines
+    return [*lines[: most - 1], f"and {len(lines) - most + 1} more {noun}s"]

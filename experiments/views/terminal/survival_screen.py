@@ -1,0 +1,186 @@
+"""The screen of a group whose designs ran under scenarios."""
+
+import shlex
+from collections.abc import Iterable, Iterator, Sequence
+
+from rich.console import Console
+from rich.text import Text
+
+from splitbrain.experiments.define.plan.repeatable import why_no_changes
+from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.results.harms.layout import table_lines, wrapped
+from splitbrain.experiments.results.harms.lines import fitted_lines
+from splitbrain.experiments.results.harms.table import HarmTable, untested_count
+from splitbrain.experiments.results.harms.words import some
+from splitbrain.experiments.results.judge.group import GroupJudgement
+from splitbrain.experiments.results.overview.broken import Broken, all_broken
+from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations, result_word
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.fitting import COLUMNS, Lines, print_lines
+from splitbrain.experiments.results.overview.measured import judged_by
+from splitbrain.experiments.results.overview.results import fabrics_text, verdict_of
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store.summary import untested_line
+from splitbrain.experiments.results.survival import words
+from splitbrain.experiments.results.survival.fault_variants import shown_survival
+from splitbrain.experiments.results.survival.harm_table import harm_table
+from splitbrain.experiments.results.survival.places import table_by_place
+from splitbrain.experiments.results.survival.table import Place, Survival
+from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.group_view import more_and_page, store_option_of
+from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, print_claims
+
+MOST_LIMITS, MOST_PASSED = 3, 2  # lines; `show` has all
+
+
+def print_survival(
+    out: Console,
+    done: Sequence[Finished],
+    group: str,
+    together: GroupJudgement,
+    *,
+    total: int,
+    is_full: bool = False,
+    more: Lines = (),
+    metrics: Sequence[str] = (),
+) -> bool:
+    """Print the table of these runs, and return whether they have one.
+
+    Args:
+        is_full: add each place, and all notes.
+        more: a command's own lines.
+        metrics: the only ones by which the designs are compared.
+    """
+    if (table := shown_survival([(run.plan, run.summary) for run in done])) is None:
+        return False
+    width, harms = _width(out), harm_table(table)
+    plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
+    descriptions = [plan.description] if plan.description and (is_full or not scenario_of(plan)) else []
+    heading = _heading(table, min(width, COLUMNS), together, total=total, untested=untested_count(harms))
+    name = shlex.quote(group) + store_option_of(done[0].path.parent)
+    commands = [*more, *_commands(table, name, width, is_full=is_full)]
+
+    def lines(texts: Iterable[str], most: int | None = None) -> list[str]:
+        whole = [line for text in texts for line in wrapped(text, width)]
+        return whole if is_full or most is None else _cut(whole, most, width)
+
+    print_lines(out, [*heading, *lines([*descriptions, *words.facts(table, None if is_full else width)]), ""])
+    ending = ending_of(done, metrics)
+    if is_full:
+        print_lines(out, table_lines(ending.with_numbers(harms), width, words.heads(table)))
+    elif not ending.replaces_cells:
+        print_lines(out, fitted_lines(ending.with_numbers(harms), width, words.heads(table)))
+    print_lines(out, lines([*_problems(table, together), *words.left_out(table)]))
+    print_lines(out, [*lines(_limits(table), MOST_LIMITS), *lines(_passed(table, together), MOST_PASSED)])
+    if ending.is_table and not is_full:
+        print_lines(out, [*commands, "", *ending.lines(width)])
+        return True
+    print_lines(out, ["", *ending.lines(width)] if ending.is_table else ending.lines(width))
+    if is_full:
+        if _texts(by_place := table_by_place(table, harms, is_whole=True)) != _texts(harms):
+            print_lines(out, ["", Text("All harms at each place", "bold"), *table_lines(by_place, width), ""])
+        print_claims(out, together.claims)
+    print_lines(out, commands)
+    return True
+
+
+def print_cell(out: Console, cell: Survival) -> None:
+    """Print all harms at each place of a table that has only one cell, beside the calm one."""
+    by_place = table_by_place(cell, harm_table(cell), is_whole=True)
+    print_lines(out, [*table_lines(by_place, _width(out), heads=words.heads(cell)), ""])
+
+
+def _texts(table: HarmTable) -> dict[str, list[str]]:
+    return {row.title: [cell.text for cell in row.cells] for row in table.all_rows}
+
+
+def _width(out: Console) -> int:
+    return out.width if out.is_terminal else min(out.width, COLUMNS)
+
+
+def _cut(lines: list[str], most: int, width: int) -> list[str]:
+    """The first lines, of which the last shows if there are more."""
+    if len(lines) <= most:
+        return lines
+    *first, last = lines[:most]
+    return [*first, f"{last if len(last) <= width - 4 else last[: width - 3].rpartition(' ')[0]} ..."]
+
+
+def _heading(table: Survival, width: int, together: GroupJudgement, *, total: int, untested: str) -> list[Text]:
+    plans, summaries = zip(*table.runs, strict=True)
+    title = f"{plans[0].experiment}: {fabrics_text(plans)}, {words.size_text(table)}"
+    verdict = Text(verdict_of(summaries, total, is_group_ok=together.is_met), GREEN if together.ok else RED)
+    verdict.append(untested, YELLOW)
+    gap = width - len(title) - len(verdict)
+    if gap > 1:
+        return [Text.assemble((title, "bold"), " " * gap, verdict)]
+    return [*(Text(line, "bold") for line in wrapped(title, width)), verdict]
+
+
+def _places(table: Survival) -> Iterator[tuple[str, str, Place]]:
+    """Each place of each cell, with its design and its value of `--scenario`."""
+    for row in table.rows:
+        for design, cell in zip(table.designs, row.cells, strict=True):
+            yield from ((design, "@".join(filter(None, (row.name, one.name))), one) for one in cell.places)
+
+
+def _named_runs(table: Survival) -> Iterator[tuple[str, Summary]]:
+    """Each run, with its design and its value of `--scenario`."""
+    for design, selector, place in _places(table):
+        yield from ((f"{design} under {selector}", run) for _, run in place.runs)
+    for design, runs in zip(table.designs, table.baselines, strict=False):
+        yield from ((f"{design} under {plan.scenario.name}", run) for plan, run in runs if plan.scenario)
+
+
+def _problems(table: Survival, together: GroupJudgement) -> Iterator[str]:
+    """Why the group is not ok: each check and expectation, with the first run in which it did not pass."""
+    found: dict[str, list[str]] = {}
+    for where, run in _named_runs(table):
+        for broken in () if run.ok else all_broken(run):
+            if broken.outcome != EXPECTED_FAILURE:
+                found.setdefault(broken.headline, []).append(f"{where}: {broken.because}")
+    yield from (f"{headline} in {counted(len(runs), 'run')}; {runs[0]}" for headline, runs in found.items())
+    unmet = (line for line in together.expected if line.holds is not True)
+    yield from (Broken(line.text, result_word(line.holds), judged_by(line, {})).text for line in unmet)
+    yield from (f'the claim "{claim.says}" is not as declared' for claim in together.claims if not claim.as_declared)
+
+
+def _limits(table: Survival) -> Iterator[str]:
+    """What limits the results."""
+    runs = [summary for _, summary in table.runs]
+    noted = list(_named_runs(table))
+    if short := [where for where, run in noted if clients_ran_out(run.metrics)]:
+        yield f"note: the clients ran out in {counted(len(short), 'run')}, such as {short[0]}"
+    if untested := [text for text in runs[0].untested if all(text in run.untested for run in runs)]:
+        yield untested_line(untested)
+    notes = {note: where for where, run in noted for note in run.notes if note != clients_ran_out(run.metrics)}
+    yield from (f"note: {where}: {short_lists(note)}" for note, where in notes.items())
+
+
+def _passed(table: Survival, together: GroupJudgement) -> Iterator[str]:
+    """The expectations that held wherever they apply, with their scenarios unless those are all."""
+    results: dict[str, dict[str, bool]] = {}
+    for row in table.rows:
+        runs = (run for cell in row.cells for place in cell.places for _, run in place.runs)
+        lines = [line for run in runs for line in other_expectations(run.verdicts, run.expect)]
+        for line in (*lines, *(one for one in together.expected if not one.scenarios or row.name in one.scenarios)):
+            held = results.setdefault(line.text, {})
+            held[row.title] = held.get(row.title, True) and line.holds is True
+    for text, held in results.items():
+        if all(held.values()):
+            where = f" ({some(list(held))})" * (len(held) < len(table.rows))
+            yield f"expect: {expectation_words(text)}: passed{where}"
+
+
+def _commands(table: Survival, group: str, width: int, *, is_full: bool) -> Iterator[str]:
+    """They explain or open a cell that is not ok, or else the one to which its failure added most."""
+    design, selector, place = max(_places(table), key=lambda one: ("not_ok" in one[2].marks, one[2].result.gravity))
+    variant = f" --variant {shlex.quote(design)}" * (len(table.designs) > 1)
+    can_try = place.result.shown and not why_no_changes(place.shown[0])
+    command = "why:    splitbrain why" if can_try else "cell:   splitbrain show"
+    yield f"{command} {group}{variant} --scenario {shlex.quote(selector.partition('@')[0])}"
+    yield from [f"page:   splitbrain report {group} --open"] if is_full else more_and_page(group, width)
