@@ -1,5 +1,4 @@
-"""Runs nodes, on one of two fabrics: the simulator (`sim/`) or real processes on Ray (`ray_fabric/`).
-Read `fabric.py` first.
+"""Runs nodes, on one of two fabrics: the simulator, or real processes on Ray. Read `fabric.py` first.
 
 fabric    the input and the result of a fabric
 control   the primitives that faults use, on either fabric
@@ -7,7 +6,10 @@ topology  the nodes and their regions
 journal   the events that each host records
 features  what this machine can do
 whole_files  writes files atomically
+sim/      the simulator
+ray_fabric/  the Ray actors, and their ZeroMQ sockets
 engine/   code that both fabrics share: run a handler, execute its calls, queue messages
 models/   links, disks, CPUs and clocks, and their impairments
+profiles/  the latencies between regions, as YAML files
 processes/  programs and real servers, in real and in virtual time
 """

@@ -247,7 +247,7 @@ def reserve_machines(topology: Topology, *, side_by_side: bool) -> AbstractConte
 
 
 def runs_in_memory(hosts: int, nodes: int) -> int:
-    """How many runs of this size fit on this machine's Ray; see `splitbrain.cluster.ray_fabric.memory.runs_that_fit`."""
+    """How many runs of this size fit on this machine's Ray; see `ray_fabric/memory.py`."""
     runs: int = _imported(RUNS_THAT_FIT)(hosts, nodes)
     return runs
 

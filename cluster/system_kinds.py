@@ -1,7 +1,7 @@
 """What each kind of system can do, and how its runs differ: Python classes, programs and real servers.
 
-Commands require an ability (`experiments/define/plan/abilities.py`) or read a field here; they don't test for a class. So if
-a kind gains an ability, only its record changes. A run never mixes kinds.
+Commands require an ability (`experiments/define/plan/abilities.py`) or read a field here; they don't test for a class.
+So if a kind gains an ability, only its record changes. A run never mixes kinds.
 """
 
 from typing import Literal, NamedTuple, TypeAlias

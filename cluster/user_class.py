@@ -1,8 +1,8 @@
 """Loads a user-defined class from a file, given as `path/to/file.py:ClassName`.
 
 Its module is named after the file's path and text, so an edited file is loaded again, and two files of the same name
-don't clash. Another process needs the module before it can unpickle such a class; see `live/payload.py`. That process
-uses the text that it was sent, even if its machine has another file at the same path.
+don't clash. Another process needs the module before it can unpickle such a class; see `ray_fabric/payload.py`. That
+process uses the text that it was sent, even if its machine has another file at the same path.
 """
 
 import linecache

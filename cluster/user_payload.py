@@ -9,14 +9,14 @@ from splitbrain.cluster.user_modules import add_sent_modules
 
 
 class Payload(NamedTuple):
-    """The result of `pack` in `live/payload.py`, for `unpack` in another process."""
+    """The result of `pack` in `ray_fabric/payload.py`, for `unpack` in another process."""
 
     search_path: tuple[str, ...]
     own: tuple[Source, ...]
     content: bytes
     beside: dict[str, Source] = {}  # modules that those files have imported from their folders
     copies: dict[str, str] = {}  # `local_copies`, for a process on the same machine
-    sent: Any = None  # for a process on another machine: a `Sent` of `live/payload.py`
+    sent: Any = None  # for a process on another machine: a `Sent` of `ray_fabric/payload.py`
 
 
 def unpack(parcel: Payload) -> Any:

@@ -92,7 +92,7 @@ def test_the_budget_limits_only_the_further_cases(rotation, budget_s):
 
 @skip_without("git")
 def test_ci_runs_the_core_the_releases_and_what_has_changed_whole(run_suite, tmp_path):
-    folders = {"core": "chaos", "released": "released", "store": "experiments/results/store", "cli": "cli", "ui": "ui"}
+    folders = {"core": "chaos", "released": "released", "store": "experiments/store", "cli": "cli", "ui": "ui"}
     for name, folder in folders.items():
         file = tmp_path / f"tests/{folder}/test_{name}.py"
         file.parent.mkdir(parents=True)

@@ -1,6 +1,6 @@
 """The `splitbrain` command line. Each command has its own file, which is imported only when it is called.
 
-Start with `output.py` (results, errors and exit codes of all commands), then `run.py`.
+Start with `run.py`. `experiments/views/terminal/output.py` has the results, errors and exit codes of all commands.
 To add a command: write its file, and add it to COMMANDS, HELP and SECTIONS.
 """
 

@@ -28,7 +28,7 @@ def test_every_cause_is_explained():
 
 
 def test_every_omitted_count_is_explained():
-    sources = "".join(path.read_text() for path in Path(formats_page.__file__).parent.glob("*.py"))
+    sources = "".join(path.read_text() for path in Path(formats_page.__file__).parent.rglob("*.py"))
     assert set(re.findall(r'omissions\.count\(\s*"(\w+)"', sources)) == names_in("Omitted counts")
 
 

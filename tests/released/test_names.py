@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.experiments.metrics.standbys import Database
-from splitbrain.experiments.reference.api import MODULES
+from splitbrain.experiments.measure.metrics.standbys import Database
+from splitbrain.experiments.views.reference.api import MODULES
 
 HERE = Path(__file__).parent
 NAMES = sorted(HERE.glob("*/names.txt"))

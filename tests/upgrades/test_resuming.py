@@ -120,7 +120,7 @@ def make_later_version(folder):
     )
     (folder / "splitbrain-99.dist-info").mkdir()
     rows = "".join(f"Change({CURRENT + 1}, '{name}.is_later', False, ''), " for name in GROWING)
-    edits = [("experiments.defaults", "\nCURRENT =", f"\nCHANGES += ({rows})\nCURRENT =")]
+    edits = [("experiments.define.defaults", "\nCURRENT =", f"\nCHANGES += ({rows})\nCURRENT =")]
     for module, name in (each.split(":") for each in GROWING):
         edits.append((module, rf'(?s)(class {name}\(.*?"""\n)', r"\1    is_later: bool = True\n    later: int = 0\n"))
     for module, old, new in edits:

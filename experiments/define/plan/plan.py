@@ -1,7 +1,7 @@
 """A plan: one run of an experiment with every default filled in. `plan.json` in a run folder is one.
 
-`splitbrain.experiments.define.spec` validates a file, and `splitbrain.experiments.define.plan.unfold` makes one plan for each
-variant, repeat and seed. A plan holds all that a fabric and the checkers need; running it again repeats the run.
+`experiments/define/spec` validates a file, and `unfold.py` makes one plan for each variant, repeat and seed.
+A plan holds all that a fabric and the checkers need; running it again repeats the run.
 """
 
 from collections.abc import Mapping

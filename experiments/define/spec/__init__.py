@@ -8,7 +8,7 @@ fields     turns unit markers into readers of values
 checks     finds errors that involve several parts of the file
 messages   the wording of errors
 
-`splitbrain.experiments.define.plan.unfold` turns a `Spec` into plans. `load_spec` is imported on first use, because some
+`experiments/define/plan/unfold.py` turns a `Spec` into plans. `load_spec` is imported on first use, because some
 commands report errors without reading a file.
 """
 

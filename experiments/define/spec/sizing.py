@@ -1,4 +1,7 @@
-"""The section `size:` of a file: a system's resource needs as formulas with units. `experiments/tools/capacity/size` computes them."""
+"""The section `size:` of a file: a system's resource needs as formulas with units.
+
+`experiments/tools/capacity/size` computes them.
+"""
 
 from decimal import Decimal
 from typing import Annotated, Any, TypeAlias

@@ -218,7 +218,7 @@ ROLLOUTS = ("rolling_restart", "upgrade", "configure")
 """The faults that restart servers one by one."""
 
 TRACED: frozenset[type[Event]] = frozenset((ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed))
-"""Events that only traces use; `experiments.exporters.spans` reads them from the journal."""
+"""Events that only traces use; `experiments.views.exporters.spans` reads them from the journal."""
 
 ELSEWHERE: frozenset[type[Event]] = TRACED | frozenset(
     (

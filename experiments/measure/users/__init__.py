@@ -3,7 +3,6 @@
 Harms, downtime, comparisons and charts of latency are computed from this table and its requests.
 
 requests.py  the requests of each group, and which of them were served
-waits.py     their latencies in many steps of time, for charts
 windows.py   divides the measured time at the faults
 pools.py     joins the groups that differ only by chance
 downtime.py  the time in which a pool was not served

@@ -4,7 +4,8 @@ A *design* is one variant of the system, which is run with one or more seeds. A 
 scenario, which may be tried at several *places*, such as each region. A cell holds *statements*, the phrases on what
 that failure did to that design. `usual` is always a design's result without faults.
 
-This module has the table's types and cells, and builds the table of a schedule. `rows.py` builds that of scenarios.
+This module has the table's types and cells, and builds the table of a schedule.
+`experiments/results/survival/rows.py` builds that of scenarios.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence

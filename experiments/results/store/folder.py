@@ -43,7 +43,7 @@ from splitbrain.experiments.text.decoding import decode_json
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
 
 EXPERIMENT, JOURNALS = "experiment.yaml", "journal"
-EVIDENCE = "evidence.bin"  # see `experiments.harms.evidence_file`
+EVIDENCE = "evidence.bin"  # see `experiments.results.harms.evidence_file`
 RUN_LINK = "run"  # in a folder of `maelstrom test`: the link to its run
 CHANGING = (LOCK, MARKS, CHECKSUMS, "report.html", "nodes")  # these get no checksum
 NAME_LENGTH = 60  # most characters of the experiment's name in a folder's name

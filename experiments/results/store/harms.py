@@ -1,4 +1,4 @@
-"""A run's result as data: who was harmed, how, for how long, and why. `experiments.harms` finds and words it."""
+"""A run's result as data: who was harmed, how, for how long, and why. `results/harms` finds and words it."""
 
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -145,7 +145,7 @@ class StepRow(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class HarmSums(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """For each possible cell, its harms of each kind measured as one. `experiments.harms.sums` has the rules."""
+    """For each possible cell, its harms of each kind measured as one. `harms/sums.py` has the rules."""
 
     start: tuple[Harm, ...] = ()
     usual: tuple[Harm, ...] = ()

@@ -1,4 +1,6 @@
-"""Exports recorded and running experiments in the formats of other tools. For Prometheus,
-`scrape.py` serves a run's counts and `openmetrics.py` writes them. For traces read `spans.py` first; `chrome_trace.py`
-writes them for Perfetto and `otlp.py` for OpenTelemetry. `grafana/` pushes dashboards.
+"""Exports recorded and running experiments in the formats of other tools.
+
+For Prometheus, `scrape.py` serves the counts of `experiments/results/meters`, and `openmetrics.py` writes them. For
+traces read `spans.py` first; `chrome_trace.py` writes them for Perfetto and `otlp.py` for OpenTelemetry. `grafana/`
+pushes dashboards.
 """

@@ -1,4 +1,4 @@
-"""The table of harms on a page, and its verdict. The phrases are those of `experiments.harms`."""
+"""The table of harms on a page, and its verdict. The phrases are those of `experiments.results.harms`."""
 
 from collections.abc import Callable, Sequence
 

@@ -181,7 +181,7 @@ def test_fewer_steps_at_one_moment_are_no_livelock(caller, repeat):
     assert len(acts) == 3 * BULK - 1
 
 
-@pytest.mark.parametrize(("caller", "module"), [(hunt, "run.trial"), (order, "orders.run")])
+@pytest.mark.parametrize(("caller", "module"), [(hunt, "run.trial"), (order, "tools.search.orders.run")])
 def test_the_cut_off_of_a_search_does_not_hide_a_livelock(caller, module, repeat, monkeypatch):
     monkeypatch.setattr(f"splitbrain.experiments.{module}.MOST_BULKS", 1)
     monkeypatch.setattr("splitbrain.experiments.run.trial.WITHOUT_MUTANT", 1)

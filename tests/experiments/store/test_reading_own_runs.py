@@ -178,8 +178,10 @@ def test_no_reader_imports_a_function_that_loads_classes():
     loading = re.compile(
         r"\b(class_of|system_class|workload_of|fault_of|load_class|load_spec|(?!files_|metrics_)\w+_named)\b"
     )
-    packages = ("report", "compare", "diagnosis", "exporters", "judge", "metrics", "notebook")
-    packages += ("anomalies", "overview", "survival")
+    packages = ("compare", "measure/metrics", "tools/debug/diagnosis", "views/exporters", "views/notebook")
+    packages += ("views/report", "results/anomalies", "results/judge", "results/meters", "results/overview")
+    packages += ("results/survival",)
+    assert all((ROOT / "experiments" / name).is_dir() for name in packages)
     files = [file for name in packages for file in (ROOT / "experiments" / name).rglob("*.py")]
     imports = [(file.name, line) for file in files for line in file.read_text().splitlines() if " import " in line]
     assert imports

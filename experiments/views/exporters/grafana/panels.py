@@ -1,4 +1,4 @@
-"""The dashboard's panels: each a title, a kind and queries in PromQL over `splitbrain.experiments.results.meters.families`.
+"""The dashboard's panels: each a title, a kind and queries in PromQL over `experiments/results/meters/families.py`.
 
 `$run` and `$node` are the dashboard's variables. A dashboard has the panels for which its runs have metrics.
 """
