@@ -11,5 +11,5 @@ catalog/  the built-in experiments, as YAML files
 measure/  workloads, the recording of a run, and the checkers and metrics that read it
 text/     formats and decodes text: plurals, tables, suggestions and errors
 
-Faults are in `chaos/`, the systems under test in `actors/`, and the simulator and Ray in `cluster/`.
+Faults are in `chaos/`, the systems under test in `actors/`, and the simulator and the Ray actors in `cluster/`.
 """

@@ -9,7 +9,7 @@ Read `fabric.py` first: it is the driver's side of a run.
     hosts/          in each host: the event loop, the disk and the journal
 
 The driver also uses `memory.py` to refuse a run that won't fit, `run_folder.py` to get a recording over `ray://`, and
-`tasks.py` to spread sweeps and hunts over Ray's workers.
+`tasks.py` to spread sweeps and hunts over Ray's workers. `connection.py` handles the loss of its connection to Ray.
 Several kinds of processes share the rest: `socket.py` (ZeroMQ), `payload.py` (pickling with user code),
 `offset.py` and `host_monitor.py` (clocks and liveness of other machines), and `load_factor.py` (timeouts).
 """

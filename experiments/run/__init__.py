@@ -5,5 +5,6 @@ batch    many plans, in processes or on Ray        sweep         a resumable gri
 twice    checks that a run is deterministic        crash_points  reruns a plan with a crash at each disk write
 trial    a run in memory, for hunts and `tip`      stepped_run   the run behind `splitbrain.simulate`
 
+`equal_runs.py` copies the runs that the store already has, and `resuming.py` finds an interrupted group.
 `in_memory.py` builds every run that has no folder, and decides what an error, an interrupt or a livelock does to it.
 """
