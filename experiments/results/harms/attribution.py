@@ -11,8 +11,8 @@ Then, for what is left, and for each other row from the latest back:
 3. It is a *recovery*: it directly follows a total outage of that row, which lasted into this turn.
 
 Last, and only if it begins after a heal:
-4. It *ends with* that row's fault, which was still in force.
-5. Or else it *follows the heal* of that row's fault.
+4. It *ends with* the fault of some row, which was still in force. That may be the row of its own turn.
+5. Or else it *follows the heal* of some row's fault.
 
 So a row never gets a kind of harm, or an error, that its users first met under a later step.
 """
@@ -147,20 +147,30 @@ class _Attribution:
         for row in reversed(other_rows):
             if self._strikes_again(fragment, row) or self._is_recovery(fragment, row):
                 return fragment._replace(row=row)
+        return self._with_row_after_heal(fragment, has_other_rows=bool(other_rows))
 
-        just_healed_row = self._row_just_healed(fragment) if other_rows else NO_ROW
-        follows_heal = just_healed_row != NO_ROW
-        begins_after_heal = follows_heal or self._turns.is_healed(fragment.row, fragment.felt_ns)
-        if not begins_after_heal:
+    def _with_row_after_heal(self, fragment: Fragment, *, has_other_rows: bool) -> Fragment:
+        """A fragment with the row that rule 4 or 5 gives it. It is unchanged unless it begins after a heal.
+
+        Rule 5 would blame the fault that was just healed. Rule 4 comes first, since a harm that ends with another fault
+        points to that one: a slowdown that comes back after a pause is due to the slow links that are still in force.
+        """
+        # Both rules need a heal before the fragment: a recent one of any row, or any heal of the fragment's own row.
+        just_healed_row = self._row_just_healed(fragment) if has_other_rows else NO_ROW
+        if just_healed_row == NO_ROW and not self._turns.is_healed(fragment.row, fragment.felt_ns):
             return fragment
+
+        # Rule 4 tries the fragment's own row too. If that matches, the fragment stays there in spite of rule 5.
         for row in reversed(self._turns.numbers):
             if self._ends_with(fragment, row):
                 return fragment._replace(row=row)
-        if follows_heal:
+
+        # Rule 5.
+        if just_healed_row != NO_ROW:
             return fragment._replace(row=just_healed_row, begins_with_heal=True)
         return fragment
 
-    # The rules. Each takes a fragment that has the row of its turn, and asks whether it belongs to `row` instead.
+    # The rules. Each takes a fragment that has the row of its turn, and asks whether it belongs to `row`.
 
     def _times_going_on(self, fragment: Fragment, row: int) -> list[Span]:
         """Rule 1: the times in which the fragment continues a harm of the row that was not over, and is no worse."""
@@ -220,14 +230,34 @@ class _Attribution:
     def _is_recovery(self, fragment: Fragment, row: int) -> bool:
         """Rule 3: whether the fragment directly follows a total outage of the row.
 
-        After an outage, some users get answers later than others, or a backlog drains.
+        After an outage, some users get answers later than others, or a backlog drains. Here the fragment is in the turn
+        of step B, but belongs to A:
+
+            steps         A         B
+            outage of A   |--------------|
+            fragment                     |-----|
+
+        It is no recovery if:
+        - it consists of stale reads;
+        - B's fault explains it: it takes over from A's (see `_takes_over_from`), and B is healed by about its end;
+        - it has users whom the outage spared, or B came between the two (see `_outage_just_before`);
+        - it is a total outage itself, and more than LONGER_OUTAGE times as long as that of A.
         """
         if fragment.slot == "stale":
             return False
         just_after_ns = min(fragment.span.end_ns + NEAR_HEAL_NS, self._end_ns - 1)
-        ends_with_its_fault = self._turns.is_healed(fragment.row, just_after_ns)
-        if ends_with_its_fault and self._takes_over_from(fragment, row):
+        is_own_row_healed_by_then = self._turns.is_healed(fragment.row, just_after_ns)
+        if is_own_row_healed_by_then and self._takes_over_from(fragment, row):
             return False
+        outage = self._outage_just_before(fragment, row)
+        if outage is None:
+            return False
+        if fragment.is_total:
+            return _is_like_outages(fragment, [outage])
+        return True
+
+    def _outage_just_before(self, fragment: Fragment, row: int) -> Fragment | None:
+        """The row's total outage of all the fragment's users that ends as it begins, with no step between; or None."""
         begin_ns = fragment.span.begin_ns
         step_ns = self._turns.at(fragment.felt_ns).span.begin_ns
         for outage in self._earlier(fragment, row):
@@ -235,8 +265,8 @@ class _Attribution:
             is_adjacent = abs(begin_ns - outage.span.end_ns) <= AT_ONCE_NS
             has_step_between = outage.span.end_ns <= step_ns <= begin_ns
             if is_outage_of_its_users and is_adjacent and not has_step_between:
-                return not fragment.is_total or _is_like_outages(fragment, [outage])
-        return False
+                return outage
+        return None
 
     def _ends_with(self, fragment: Fragment, row: int) -> bool:
         """Rule 4: whether a harm of a second or more lasts until the heal of the row's faults, and no longer."""
@@ -307,7 +337,17 @@ class _Attribution:
         return fragment.felt_ns - self._turns.at(fragment.felt_ns).span.begin_ns < AT_ONCE_NS
 
     def _takes_over_from(self, fragment: Fragment, row: int) -> bool:
-        """Whether the row's faults have just been healed, and the fragment lasts as long as those of its own turn."""
+        """Whether the row's faults have just been healed, and the fragment lasts as long as those of its own turn.
+
+        Rules 1 and 3 then take the fragment for a harm of its own turn's step B, and not for the rest of A's harm:
+
+            fault of A (`row`)   |---------|
+            fault of B                     |------------|
+            fragment                       |-----------|
+
+        Stale reads never take over. A write that was missed under A stays missing until it is repaired, so they can
+        last through B without being due to it.
+        """
         felt_ns, begin_ns = fragment.felt_ns, fragment.span.begin_ns
         earlier_faults = self._turns.last_in_force(row, felt_ns)
         current_faults = self._turns.last_in_force(fragment.row, felt_ns)
@@ -316,8 +356,9 @@ class _Attribution:
         begins_at_heal = -SLACK_NS <= begin_ns - earlier_faults.end_ns <= NEAR_HEAL_NS
         if not begins_at_heal:
             return False
-        if fragment.slot == "stale":  # a write stays missing until it is repaired
+        if fragment.slot == "stale":
             return False
+        # The fragment must fill most of the time until its own row is healed, or until its turn ends if that is sooner.
         remaining_ns = min(current_faults.end_ns, self._turns.at(felt_ns).span.end_ns) - begin_ns
         return remaining_ns >= LEAST_LASTING_NS and length_ns(fragment.spans) >= MOST_OF_A_TIME * remaining_ns
 

@@ -202,21 +202,26 @@ class Evidence(NamedTuple):
 def evidence_of(
     plan: Plan, recording: Recording, metrics: Mapping[str, float], verdicts: Iterable[Verdict] = ()
 ) -> Evidence:
-    """The evidence in a run's whole recording."""
-    run = before_final_wait(recording)
-    if overwriting := overwriting_workloads(plan, run):
+    """The evidence in a run's whole recording.
+
+    A run's final phase waits, and then reads what was written. Requests, their causes and outages count only up to that
+    wait, where the run would have ended without the phase. Losses and remnants need the whole `recording`, since the
+    final reads prove them. Deliveries, replies, exits and lag are taken from the whole too.
+    """
+    before_wait = before_final_wait(recording)
+    if overwriting := overwriting_workloads(plan, before_wait):
         from splitbrain.experiments.results.harms.last_write_wins import (
             table_by_last_writes,  # lazy: few runs have siblings
         )
 
-        table = table_by_last_writes(run, overwriting)
+        table = table_by_last_writes(before_wait, overwriting)
     else:
-        table = table_of(run)
+        table = table_of(before_wait)
     requests = {**table.requests, **deliveries_of(recording, table)}
-    facts, rows = evidence_of_requests(run, table, requests, causes_of(plan, run, table, requests))
+    facts, rows = evidence_of_requests(before_wait, table, requests, causes_of(plan, before_wait, table, requests))
     facts = replace(
         facts,
-        outages=outages_of(plan, run),
+        outages=outages_of(plan, before_wait),
         losses=losses_of(plan, recording, metrics, verdicts),
         checks_losses=checks_losses(plan, recording),
         has_whole_table=_is_kept_whole(table) and not overwriting,
@@ -230,7 +235,7 @@ def evidence_of(
     if plan.fabric == RAY:
         from splitbrain.experiments.results.harms.request_lag import with_lag  # lazy: only hosts on Ray have lag
 
-        facts, rows = with_lag(Evidence(facts, rows), recording, states_of(plan, run).values())
+        facts, rows = with_lag(Evidence(facts, rows), recording, states_of(plan, before_wait).values())
     return Evidence(_with_outages_by_step(facts), rows)
 
 

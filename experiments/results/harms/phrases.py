@@ -78,7 +78,7 @@ class Wording:
     def summed(self, clauses: Sequence[Harm], harms: Sequence[Harm]) -> str:
         """The phrase for all harms of one kind, which the clauses sum up.
 
-        Examples: `64% fail throughout (1,132 failed)`, `all slow in ap for 6 s, up to 360 ms`.
+        Some need nothing after their clauses: `2 requests fail`, `98% of reads stale throughout`.
         """
         first, *others = clauses
         text = self._clause(first)
@@ -88,41 +88,41 @@ class Wording:
         total = sum(harm.count for harm in harms)
         states_total = _is_stated_as_count(first) and first.count == total
         if first.slot == "failed" and not states_total:
+            # `64% fail throughout (1,132 failed)`
             text += f" ({failed_text(harms)})"
         elif first.slot == "refused":
+            # `40% refused for 2 s (48): circuit open`, or `2 requests refused: circuit open`
             if not states_total:
                 text += f" ({total:,})"
             reasons = list(dict.fromkeys(harm.refusal for harm in harms))
             text += f": {some(reasons)}"
         elif first.slot == "slow" and not all(has_less_throughput(clause) for clause in clauses):
+            # `all slow in ap for 6 s, up to 360 ms`
             text += f", {_summed_latencies_text(clauses, harms)}"
         return text
 
     def single(self, harm: Harm) -> str:
-        """The phrase for one harm, with its details.
-
-        Examples: `no answers in eu for 10 s (210 failed; 20 slow)`, `98% of reads stale throughout`, `24 writes lost`.
-        """
+        """The phrase for one harm, with its details."""
         if harm.kind in GRAVE:
-            return _grave_text(harm)
+            return _grave_text(harm)  # `24 writes lost`
         if harm.is_unknown:
-            return f"too few {self._whom(harm).requests or 'requests'} to tell"
+            return f"too few {self._whom(harm).requests or 'requests'} to tell"  # `too few reads to tell`
         when = self._time_without_length(harm) or lengths_text(harm)
         if harm.is_total and harm.slot != "refused":
-            return self._single_outage(harm, when)
+            return self._single_outage(harm, when)  # `no answers in eu for 10 s (210 failed; 20 slow)`
 
         if has_less_throughput(harm):
-            text = self._throughput_clause(harm, when)
+            text = self._throughput_clause(harm, when)  # `53/s instead of 232/s for 2 s`
             if harm.kind == "failed":
-                text += f" ({harm.count:,} {harm.slot})"
+                text += f" ({harm.count:,} {harm.slot})"  # `53/s instead of 232/s for 2 s (4 failed)`
         else:
-            text = self._requests_clause(harm, when)
+            text = self._requests_clause(harm, when)  # `98% of reads stale throughout`
             if harm.kind == "slow":
-                text += f": {_latencies_text(harm)}"
+                text += f": {_latencies_text(harm)}"  # `all slow in ap for 2 s: mean 190 ms, at most 360 ms`
             elif harm.kind == "failed" and not _is_stated_as_count(harm):
-                text += f" ({harm.count:,})"
+                text += f" ({harm.count:,})"  # `5% fail for 30 s (90)`
         if harm.slot == "refused":
-            text += f": {harm.refusal}"
+            text += f": {harm.refusal}"  # `40% refused for 2 s (48): circuit open`
         return text
 
     def caption(self, topic: Topic, harm: Harm) -> str:

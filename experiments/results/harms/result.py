@@ -111,11 +111,15 @@ class Result:
         failures = self.on("failed")
         if outage is None or failures is None:
             return None
-        # An outage of only some runs must not count the failures of other runs.
+        # The outage's length and the count of failures may come from different runs (see `_representative`).
+        # One phrase may state both in any of three cases.
+        # 1. Every run has an outage, so the run that gives the count has one too.
+        is_outage_in_every_run = self.is_in_every_run(outage)
+        # 2. Both occur in equally many runs, so one `in 2 of 5 runs` is true of both.
         are_in_as_many_runs = outage.runs == failures.runs
+        # 3. Both figures are those of one run.
         are_from_one_run = outage.seed is failures.seed
-        may_count_failures = self.is_in_every_run(outage) or are_in_as_many_runs or are_from_one_run
-        if not may_count_failures:
+        if not (is_outage_in_every_run or are_in_as_many_runs or are_from_one_run):
             return None
         outage_users = {group for clause in outage.clauses for group in clause.users}
         failed_in_outage = 0

@@ -98,7 +98,7 @@ def _harms_and_causes(phrases: Iterable[_Phrase], outages: Sequence[Outage]) -> 
             if cause not in stated_causes:
                 stated_causes.add(cause)
                 if len(cause_text) > LONGEST_CAUSE:
-                    note = cause_text
+                    note = cause_text  # no anomaly is lost: only checks have one, and they have no cause
                 else:
                     causes.append(Statement(cause_text, "cause"))
         harms.append(Statement(text, "unknown" if harm.is_unknown else harm.kind, note, harm.users, caption))
@@ -213,6 +213,8 @@ def _phrases_by_topic(result: Result) -> Iterator[_Phrase]:
         harm = shown.harm
         if shown.topic == "outage" and result.absorbed_failures:
             text += f" ({_absorbed_count_text(result, shown, result.absorbed_failures)})"
+            # An outage whose requests only waited is of the kind `slow`. This phrase counts failures too, and the kind
+            # becomes its statement's aspect, by which views colour it.
             harm = replace(harm, kind="failed")
         caption = captions.get(_topic_key(shown))
         yield _Phrase(text, harm, caption.text if caption else "")

@@ -156,7 +156,19 @@ class HarmTable(NamedTuple):
 
     @property
     def _losses_sentence(self) -> str:
-        """What the runs prove about lost writes, beyond what the cells say; it may be empty."""
+        """What the runs prove about lost writes, beyond what the cells say; it may be empty.
+
+        A loss that was found is always in a cell. What else is known goes into one of two places:
+
+        the runs                   a design's cell `at the end`  the line below the table
+        show that none was lost    `no write lost`               NONE_LOST, only under scenarios
+        found none, may hide one   `no loss found`               NONE_FOUND, or MAY_HIDE if some cell has a loss
+        asked for no final reads   nothing                       NOT_CHECKED, or OTHERS_NOT_CHECKED likewise
+        ended before final reads   nothing                       ENDED_EARLY
+
+        `_checks_cell` makes the cell from the runs of one design, and only in a table of steps. It omits `no loss
+        found` if every run of the table may hide a loss. The line is about all runs: `loss_proof_of` chooses its case.
+        """
         if self.loss_proof == "ended_early":
             return ENDED_EARLY
         if self.loss_proof == "not_checked":
@@ -235,6 +247,9 @@ def _instead_of_harm(result: Result, usual: Result, *, may_have_grave_harm: bool
     """What to say of a failure under which no harm began. It is `no harm` only if the runs show that.
 
     With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states.
+
+    Returns None if an earlier harm goes on, and the runs can't show that this failure added nothing to it. The cell
+    then has only its other statements, such as `earlier outage goes on for 2 s`.
     """
     if any(seed.summary.lost_clients for seed in result.seeds):
         return CLIENTS_LOST
@@ -391,6 +406,8 @@ def _step_cell(result: Result, usual: Result, *, is_whole: bool) -> HarmCell:
 
 def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool) -> HarmCell:
     """The cell of a design's checks and losses, in the row `at the end`.
+
+    `HarmTable._losses_sentence` lists what is said about losses here, and what below the table.
 
     Args:
         says_no_loss_found: add `no loss found` if final reads found none, but later writes may have covered one.

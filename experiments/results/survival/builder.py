@@ -97,12 +97,16 @@ def table_of(designs: _RunsByDesign) -> Survival:
                 cell_runs.append(_CellRun(scenario, design, plan, summary))
     calm_row, failure_rows = _rows(cell_runs, list(designs), baselines)
     any_scenario_by_design = {run.design: run.scenario for run in cell_runs}
+    # A scenario that only some designs lack still has a row, whose cells give the reason. JSON lists all that were left
+    # out, but the line below the table needs only those that no cell explains.
+    all_left_out = tuple(_left_out(any_scenario_by_design))
+    left_out_without_row = tuple(_left_out(any_scenario_by_design, shown={row.name for row in failure_rows}))
     return Survival(
         designs=tuple(designs),
         calm=calm_row,
         failures=failure_rows,
-        left_out=tuple(_left_out(any_scenario_by_design)),
-        without_row=tuple(_left_out(any_scenario_by_design, shown={row.name for row in failure_rows})),
+        left_out=all_left_out,
+        without_row=left_out_without_row,
         baselines=tuple(tuple(runs) for runs in baselines.values()),
         short_places=short_places({run.scenario.place for run in cell_runs}, [run.plan for run in cell_runs]),
     )
@@ -291,7 +295,13 @@ def _users(summary: Summary) -> UserTimeline:
 
 
 def _marks(seed: Seed, calm: Run | None) -> set[Mark]:
-    """What went wrong in one run, apart from its downtime."""
+    """What went wrong in one run, apart from its downtime.
+
+    `seed.harms` are those that the faults added. The *usual* harms are those that also occur without faults:
+    - `lost_writes` includes them. A loss is called usual if the calm run has a like one, but this run still had it.
+    - `not_recovered` includes them only if there is no calm run, since the downtime then includes them too.
+    - `stale_reads` and `slower` never do, since they mean staler or slower than without faults.
+    """
     plan, summary = seed.run
     if summary.state != "complete":
         return {"unknown"}
@@ -304,7 +314,6 @@ def _marks(seed: Seed, calm: Run | None) -> set[Mark]:
         marks.add("failed_check")
     if not summary.ok:
         marks.add("not_ok")
-    # Beside a calm run only what the faults added counts, as for the downtime.
     request_harms = (seed if calm else with_usual).of_kinds("failed", "slow")
     if any(harm.lasts_to_end and _is_downtime(harm) for harm in request_harms):
         marks.add("not_recovered")
