@@ -104,9 +104,14 @@ def compare_sides(
 ) -> Comparison:
     """Compare every side with the first.
 
+    A row *votes* if it counts towards the verdict. Beside the checks, the options decide what votes:
+    - By default: the table of users (how each group's requests fared), the anomalies, and the `judged_metrics`, such
+      as those that the files name. The other shown metrics only explain, unless some side has no requests.
+    - With `every` or `labelled`, but no `metrics`: the table of users, the anomalies, and all shown metrics.
+    - With `metrics`: only the shown metrics. The users are not judged.
+
     Args:
-        metrics: the metrics to show; by default COMPARED and those that the files' expectations use, and then the
-            table of users votes in place of COMPARED.
+        metrics: the metrics to show; by default `shown_metrics.COMPARED` and those that the files' expectations use.
         every: show all metrics without labels.
         labelled: show those with labels too: of `metrics` if there are any, else of all.
         with_shift: read the histories, for the shift function.
@@ -204,7 +209,8 @@ def _measured_runs(side_runs: Sequence[StoredRun], references: Sequence[StoredRu
     """One side's runs, each with its harms measured against a calm run among them or among the `references`."""
     runs = [with_users(run) if run.path.exists() else run for run in side_runs]
     measured = against_calm((run.plan, run.summary) for run in (*runs, *references) if run.summary)
-    # The references come last, so `zip` drops them.
+    # Every run has a summary, since `ready` left out the others. So the filter above only narrows the type, and
+    # `measured` is in the order of `runs`. The references come last, so `zip` drops them.
     return [replace(run, summary=summary) for run, (_, summary) in zip(runs, measured, strict=False)]
 
 

@@ -298,18 +298,20 @@ def _with_best_among(indexes: Sequence[int], column: DesignColumn, rows: Sequenc
     best_of = max if column.better == "higher" else min
     best = best_of((rivals[index] for index in eligible), key=_rank)
 
-    winners = [index for index in eligible if _reads_the_same(rivals[index], best)]
-    column = _with_winners_marked(column, winners, rows)
+    tied_for_best = [index for index in eligible if _reads_the_same(rivals[index], best)]
+    # If none of these may win, no value is marked: the second best does not move up.
+    winners = [index for index in tied_for_best if _may_win(rows[index], column)]
+    column = _with_winners_marked(column, winners)
     if is_latency:
         excluded = [index for index in rivals if index not in eligible]
         column = _with_excluded_noted(column, excluded, best)
     return column
 
 
-def _with_winners_marked(column: DesignColumn, winners: Sequence[int], rows: Sequence[DesignRow]) -> DesignColumn:
+def _with_winners_marked(column: DesignColumn, winners: Sequence[int]) -> DesignColumn:
     values = list(column.values)
     for index in winners:
-        values[index] = values[index]._replace(is_best=_may_win(rows[index], column))
+        values[index] = values[index]._replace(is_best=True)
     return column._replace(values=tuple(values))
 
 
@@ -345,7 +347,7 @@ def _reads_the_same(value: Value, best: Value) -> bool:
 
 
 def _may_win(row: DesignRow, column: DesignColumn) -> bool:
-    """False if the row may owe its value to a fault that did not happen to it. No worse value wins in its place."""
+    """False if the row may owe its value to a fault that did not happen to it."""
     if row.not_run and not column.is_calm:
         return False
     if row.verdict is None:

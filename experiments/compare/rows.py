@@ -151,35 +151,51 @@ def _bare(metric: Metric, letter: str, *, shown: bool) -> MetricRow:
 
 def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> MeasuredMetric:
     """A metric's values on both sides and the estimate of their difference, not yet classified."""
-    a, b = (values_of(name, runs) for runs in (matched.a, matched.b))
+    per_run_a = values_of(name, matched.a)
+    per_run_b = values_of(name, matched.b)
     metric = metric_definition(name)._replace(name=name)
-    return measured_values(metric, letter, matched, by_seed, a, b, shown=shown)
+    return measured_values(metric, letter, matched, by_seed, per_run_a, per_run_b, shown=shown)
 
 
 def measured_values(
-    metric: Metric, letter: str, matched: Matched, by_seed: BySeed, a: Counts, b: Counts, *, shown: bool = True
+    metric: Metric,
+    letter: str,
+    matched: Matched,
+    by_seed: BySeed,
+    per_run_a: Counts,
+    per_run_b: Counts,
+    *,
+    shown: bool = True,
 ) -> MeasuredMetric:
-    """`measured` for these values of the runs of each side. The metric's name may have labels."""
+    """Like `measured`, but the caller gives the value of each run of either side. The metric's name may have labels.
+
+    Four cases need no test, and the first that applies decides the row:
+    1. There are no values to compare, so nothing can be estimated.
+    2. The sides are the same runs. They are `identical` even if their values are lower bounds, or all 0.
+    3. A lower bound leaves the change open, even if that bound is 0.
+    4. Neither side ever has this anomaly, or stale reads.
+    """
     row = _bare(metric, letter, shown=shown)
-    method = _method(metric, (*a, *b))
-    spread_a = by_seed.spread(0, a, method=method, bounds=bounds_of(metric.name, matched.a))
-    spread_b = by_seed.spread(1, b, method=method, bounds=bounds_of(metric.name, matched.b))
-    values, runs_a, runs_b = by_seed.reduce(a, b, method=method)
-    if not (spread_a and spread_b and values.a and values.b):
+    method = _method(metric, (*per_run_a, *per_run_b))
+    spread_a = by_seed.spread(0, per_run_a, method=method, bounds=bounds_of(metric.name, matched.a))
+    spread_b = by_seed.spread(1, per_run_b, method=method, bounds=bounds_of(metric.name, matched.b))
+    per_seed, used_runs_a, used_runs_b = by_seed.reduce(per_run_a, per_run_b, method=method)
+    has_seeds_to_compare = bool(per_seed.a and per_seed.b)
+    if not (spread_a and spread_b and has_seeds_to_compare):
         return _untested(_not_compared(with_medians(row, spread_a, spread_b), matched))
 
-    missing = len(a) + len(b) - runs_a - runs_b
-    note = f"tested without {missing} of {len(a) + len(b)} runs, for lack of values" if missing else ""
-    estimated = estimate(values, method=method)
-    row = _with_estimate(replace(row, note=note, runs_a=runs_a, runs_b=runs_b), estimated, values)
+    note = _unused_runs_note(used=used_runs_a + used_runs_b, total=len(per_run_a) + len(per_run_b))
+    estimated = estimate(per_seed, method=method)
+    row = _with_estimate(replace(row, note=note, runs_a=used_runs_a, runs_b=used_runs_b), estimated, per_seed)
     row = with_medians(row, spread_a, spread_b)
     least = _least(metric, estimated)
-    if not estimated.change and list(values.a) == list(values.b) and is_identical(matched):
+
+    has_same_values = not estimated.change and list(per_seed.a) == list(per_seed.b)
+    if has_same_values and is_identical(matched):
         return _untested(replace(row, word="identical", low=1.0 if row.ratio else None, high=row.ratio, note=""))
     if _is_open_ended(spread_a, spread_b, estimated, least=least):
         return _untested(replace(row, p=None, note="a lower bound leaves the change open"))
-    is_usually_zero = metric.is_anomaly or is_about_staleness(metric)
-    if is_usually_zero and estimated.p is not None and not any((*values.a, *values.b)):
+    if _never_occurs(metric, per_seed, estimated):
         return _untested(replace(row, word="no detectable change", p=None))
 
     medians_disagree = disagree(spread_b.median - spread_a.median, estimated, least=least)
@@ -188,9 +204,22 @@ def measured_values(
         row=replace(row, medians_disagree=medians_disagree),
         found=estimated,
         least=least,
-        is_large=is_large(values, estimated, least=least, is_share=is_share, is_controlled=by_seed.is_controlled),
-        is_counterexample=_is_counterexample(metric, matched, a, b),
+        is_large=is_large(per_seed, estimated, least=least, is_share=is_share, is_controlled=by_seed.is_controlled),
+        is_counterexample=_is_counterexample(metric, matched, per_run_a, per_run_b),
     )
+
+
+def _unused_runs_note(*, used: int, total: int) -> str:
+    """`tested without 2 of 10 runs, for lack of values`; empty if all runs were used."""
+    unused = total - used
+    return f"tested without {unused} of {total} runs, for lack of values" if unused else ""
+
+
+def _never_occurs(metric: Metric, per_seed: Values, estimated: Estimate) -> bool:
+    """Whether a metric of an anomaly or of stale reads is 0 in every seed, and the seeds are enough for a test."""
+    is_usually_zero = metric.is_anomaly or is_about_staleness(metric)
+    has_enough_seeds = estimated.p is not None
+    return is_usually_zero and has_enough_seeds and not any((*per_seed.a, *per_seed.b))
 
 
 def _untested(row: MetricRow) -> MeasuredMetric:
@@ -198,12 +227,12 @@ def _untested(row: MetricRow) -> MeasuredMetric:
     return MeasuredMetric(row, found=None, least=0.0)
 
 
-def _is_counterexample(metric: Metric, matched: Matched, a: Counts, b: Counts) -> bool:
+def _is_counterexample(metric: Metric, matched: Matched, per_run_a: Counts, per_run_b: Counts) -> bool:
     """Whether only one side has this anomaly, or stale reads."""
     if is_about_staleness(metric):
         share_metric = metric.name if metric.is_stale_share else "stale_reads_share"
-        return _is_new_staleness(share_metric, matched, a, b)
-    return metric.is_anomaly and is_new_anomaly(matched, a, b)
+        return _is_new_staleness(share_metric, matched, per_run_a, per_run_b)
+    return metric.is_anomaly and is_new_anomaly(matched, per_run_a, per_run_b)
 
 
 def is_about_staleness(metric: Metric) -> bool:
@@ -211,7 +240,7 @@ def is_about_staleness(metric: Metric) -> bool:
     return metric.is_stale_share or MetricName.parse(metric.name).metric in OF_STALE_READS
 
 
-def _is_new_staleness(share_metric: str, matched: Matched, a: Counts, b: Counts) -> bool:
+def _is_new_staleness(share_metric: str, matched: Matched, per_run_a: Counts, per_run_b: Counts) -> bool:
     """Metrics have only the share of stale reads, so their number is taken as that share of all answers."""
 
     def stale_reads(runs: Sequence[StoredRun], values: Counts) -> Counts:
@@ -223,17 +252,25 @@ def _is_new_staleness(share_metric: str, matched: Matched, a: Counts, b: Counts)
                 counts.append(value)  # 0, or None if it is not known
         return counts
 
-    return any(a) != any(b) and is_new_staleness(matched, stale_reads(matched.a, a), stale_reads(matched.b, b))
+    if any(per_run_a) == any(per_run_b):
+        return False
+    return is_new_staleness(matched, stale_reads(matched.a, per_run_a), stale_reads(matched.b, per_run_b))
 
 
-def _is_open_ended(a: OverSeeds, b: OverSeeds, estimated: Estimate, *, least: float) -> bool:
-    """Whether a lower bound leaves the change open. It does unless it is clearly above the other median.
+def _is_open_ended(spread_a: OverSeeds, spread_b: OverSeeds, estimated: Estimate, *, least: float) -> bool:
+    """Whether the change can't be told, because a side's median is only a lower bound, such as `> 4 s`.
 
-    That median may be a bound too. One interrupted recovery makes a run's maximum a bound, so a schedule of many faults
-    could otherwise hide any regression.
+    Args:
+        least: the smallest change that matters, on the scale of the estimate.
     """
-    lower, higher = (a, b) if estimated.change > 0 else (b, a)
-    return abs(estimated.change) <= least if higher.median_is_bound else lower.median_is_bound
+    lower, higher = (spread_a, spread_b) if estimated.change > 0 else (spread_b, spread_a)
+    if higher.median_is_bound:
+        # `2 s` against `> 9 s` is a clear change, but `2 s` against `> 2.01 s` may be a tiny one or a large one.
+        # `> 2 s` against `> 9 s` counts as clear too. One interrupted recovery makes a run's maximum a bound, so a
+        # schedule of many faults could otherwise hide any regression.
+        return abs(estimated.change) <= least
+    # `> 4 s` against `9 s` is open, since the first may really be 5 s or 20 s. `4 s` against `9 s` is not.
+    return lower.median_is_bound
 
 
 def _not_compared(row: MetricRow, matched: Matched) -> MetricRow:
