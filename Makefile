@@ -48,7 +48,8 @@ rotate = --rotation $(ROTATION) $(BASE:%=--base %) --budget-seconds $(1)
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
-GENERATED_C = $(patsubst %.pyx,%.c,$(filter %.pyx,$(COMPILED)))
+# Also those that a moved module has left behind.
+GENERATED_C = $(patsubst %.pyx,%.c,$(filter %.pyx,$(COMPILED))) $(shell find actors cluster experiments -name 'quick_*.c')
 FIND_BINARIES = find actors cluster experiments \( -name '*.so' -o -name lockstep -o -name preload \)
 STEPPER = cluster/processes/lockstep.c cluster/processes/preload.c $(shell find cluster/processes/stepper -name '*.[ch]')
 

@@ -1,4 +1,4 @@
-"""numpy, imported at its first use: `from splitbrain.experiments import numpy_later as np`.
+"""numpy, imported at its first use: `from splitbrain.experiments.measure import numpy_later as np`.
 
 Every command that reads a file imports checkers, but few run them. Importing numpy would cost each 0.15 s.
 """
@@ -11,6 +11,8 @@ if TYPE_CHECKING:
 
 def __getattr__(name: str) -> Any:
     """Import numpy, and cache the requested attribute in this module."""
+    if name.startswith("__"):  # such as `__path__`, with which this module would pass for numpy's package
+        raise AttributeError(name)
     import numpy
 
     attribute = globals()[name] = getattr(numpy, name)

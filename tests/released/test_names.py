@@ -60,6 +60,15 @@ for old, now in REUSED.items():
     subprocess.run([sys.executable, "-c", code], cwd=tmp_path, check=True)
 
 
+def test_the_old_path_of_a_package_gives_its_files_and_runs_its_modules(tmp_path):
+    code = """
+import pkgutil, runpy, splitbrain
+assert b"echo" in pkgutil.get_data("splitbrain.experiments.examples", "programs/echo.py")
+assert runpy.run_module("splitbrain.experiments.spec.catalogue")["CATALOG"].is_dir()
+"""
+    subprocess.run([sys.executable, "-c", code], cwd=tmp_path, check=True)
+
+
 def test_an_old_name_in_a_class_follows_the_current_one():
     class Emptied(Database):
         events = ()
