@@ -67,7 +67,7 @@ Showing them:
   statements.py     what a cell says, in the words of phrases.py and cause_words.py (parts: words.py, user_names.py)
 
 7. Build the table.
-  table.py          a row for each failure, and a column for each design
+  table.py          a row for each failure, and a column for each design (schedule_table.py: that of a schedule)
   matching.py       which steps of several runs share a row (step_titles.py: its title)
   answer.py         a design's worst cell (`experiments/compare` judges designs)
 

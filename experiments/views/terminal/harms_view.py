@@ -9,8 +9,9 @@ from rich.text import Text
 from splitbrain.experiments.results.harms import answer, layout
 from splitbrain.experiments.results.harms.lines import fitted_lines
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.schedule_table import table_by_fault
 from splitbrain.experiments.results.harms.statements import Statement
-from splitbrain.experiments.results.harms.table import HarmCell, HarmRow, HarmTable, table_by_fault
+from splitbrain.experiments.results.harms.table import HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.harms.words import some
 from splitbrain.experiments.results.overview.cell import Row as MetricRow
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines

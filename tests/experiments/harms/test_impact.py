@@ -17,7 +17,7 @@ from splitbrain.experiments.results.harms.evidence import Evidence, Facts, Reque
 from splitbrain.experiments.results.harms.impact import calm_of, impact_of
 from splitbrain.experiments.results.harms.phrases import harm_text
 from splitbrain.experiments.results.harms.runs import with_harms
-from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.harms.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup

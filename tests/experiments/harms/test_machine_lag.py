@@ -8,7 +8,7 @@ from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
 from splitbrain.experiments.results.harms.evidence import RequestRows
 from splitbrain.experiments.results.harms.request_lag import WAKE_UPS, _lag_during
-from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.harms.schedule_table import table_by_fault
 
 BUSY = stalls(3_100, 16, count=80, every_ms=22)
 PATIENT = {"register": {"rate": "100/s", "timeout": "2s"}}

@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.results.harms.table import table_by_fault
+from splitbrain.experiments.results.harms.schedule_table import table_by_fault
 from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run
 
 FILE = {"name": "steps", "system": "dynamo", "cluster": {"nodes": 5}, "workload": {"register": {"rate": "10/s"}}}
