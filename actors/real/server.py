@@ -101,6 +101,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     strict_roles: bool = True  # false: an error in reply to `role` leaves a leader its role, and holds up `bootstrap`
     whole_redirects: bool = True  # false: `follow_redirects` follows only a 307 or 308, and only to its host
     plain_logs: bool = True  # false: in virtual time, logs keep their colour codes, and a crash its banner
+    counts_deletes: bool = True  # false: the count of unsynced names at a power loss misses some deleted files
 
     _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")
 

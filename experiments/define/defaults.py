@@ -520,6 +520,13 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         7,
+        "actors.real.server:RealSettings.counts_deletes",
+        False,
+        "a real server's `counts_deletes` is true instead of false: a power loss counts every file that was deleted or "
+        "replaced without a sync of its folder",
+    ),
+    Change(
+        7,
         "actors.programs.program:ProgramSettings.plain_logs",
         False,
         "a program's `plain_logs` is true instead of false, with the same effect",

@@ -146,6 +146,10 @@
   why: Colour codes or a banner hid the cause of a crash, and kept `node logs` from matching a line.
 - until: ef2f991
   step: ^defaults$
+  fact: RealSettings\.counts_deletes$
+  why: A power loss did not report a file that was deleted or replaced without a sync of its folder, once another was synced.
+- until: ef2f991
+  step: ^defaults$
   fact: Settings\.ask_seeds$
   why: A restarted server exchanged all records with all peers, where Cassandra asks its seeds.
 - until: ef2f991

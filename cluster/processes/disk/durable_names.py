@@ -15,6 +15,7 @@ from splitbrain.cluster.processes.disk.names import Inode, Name, Names, Tree
 from splitbrain.cluster.processes.disk.restore import restore_names
 
 COUNTED, UNDONE = "names-counted", "names-undone"  # the file's name says what a loss of power does with the others
+PARTLY_COUNTED = "names-partly-counted"  # without `counts_deletes`: it misses a file whose image has been freed
 MOST_WALKS = 4
 
 
@@ -26,8 +27,8 @@ class DurableNames:
         self._roots, self._state = roots, state
 
     def mode(self) -> str | None:
-        """`COUNTED`, `UNDONE`, or None if names are not tracked."""
-        return next((mode for mode in (COUNTED, UNDONE) if (self._state / mode).exists()), None)
+        """`COUNTED`, `PARTLY_COUNTED`, `UNDONE`, or None if names are not tracked."""
+        return next((mode for mode in (COUNTED, PARTLY_COUNTED, UNDONE) if (self._state / mode).exists()), None)
 
     def begin(self, mode: str) -> None:
         """Begin anew, with all present names durable."""
@@ -94,6 +95,8 @@ class DurableNames:
             present, spared = tree.identities(), []
             for name in _unsynced(durable, tree):
                 deleted = durable[name].identity if name in durable and durable[name].identity not in present else None
+                if self.mode() == COUNTED:
+                    deleted = None  # no file comes back, so its name counts even if its content is unknown
                 is_drawn = self.mode() == UNDONE and rng is not None and rng.getrandbits(1)
                 if is_drawn or is_spared(tree.path(name), deleted) or self._is_mount_point(name, durable, tree):
                     spared.append(name)

@@ -47,7 +47,7 @@ class Disk:
     """
 
     def __init__(self, folder: Path, *, names: str | None = None) -> None:
-        """`names` is the mode in which `track` begins: `COUNTED`, `UNDONE`, or None for names that are not tracked."""
+        """`names` is the mode in which `track` begins (see `DurableNames.mode`), or None to track no names."""
         self._roots = folder, folder.with_suffix(".tmp")
         self._images = folder.with_suffix(".disk")
         self._names, self._names_mode = DurableNames(self._roots, self._images), names

@@ -8,7 +8,7 @@ from splitbrain.actors.real.events import FailedBlocksLost, FirstFilesLost, Powe
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.models.power_cut import PowerCut
-from splitbrain.cluster.processes.disk.durable_names import COUNTED, UNDONE
+from splitbrain.cluster.processes.disk.durable_names import COUNTED, PARTLY_COUNTED, UNDONE
 from splitbrain.cluster.processes.disk.model import Disk
 from splitbrain.cluster.streams import stream
 
@@ -19,7 +19,9 @@ def names_mode(settings: RealSettings) -> str | None:
     """The argument `names` of a server's `Disk`."""
     if not settings.dirsync:
         return UNDONE
-    return COUNTED if settings.strict_fsync else None
+    if not settings.strict_fsync:
+        return None
+    return COUNTED if settings.counts_deletes else PARTLY_COUNTED
 
 
 def sync_at_start(disk: Disk, settings: RealSettings, *, name: str) -> None:
