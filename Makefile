@@ -170,11 +170,9 @@ test-parts: setup
 $(TEST_PARTS:%=$(PASSED)/%): $(PASSED)/%: %
 	@touch $@
 
-# Many costly tests wait for servers or browsers, so one more worker keeps the cores busy.
 test-ci: setup ## what CI adds to test: clang-tidy, the tests of the core, the releases and what has changed since BASE, and others in rotation
 	@echo "to repeat these tests: make test-ci ROTATION=$(ROTATION) $(BASE:%=BASE=%)"
 	@SPLITBRAIN_EXAMPLES=half $(SIDE_BY_SIDE) test-ray test-sim clang-tidy SELECT="(costly or hypothesis or long)" \
-		JOBS=$$(($(JOBS) + 1)) \
 		SIM_OPTIONS="$(call rotate,1700)" RAY_OPTIONS="$(call rotate,600)"
 
 test-all: setup ## lint and every test: many hours
