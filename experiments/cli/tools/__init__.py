@@ -1,1 +1,1 @@
-"""The commands of the optional tools in `experiments/tools/`, such as `hunt`, `replay`, `why` and `ui`."""
+"""The commands of the optional tools in `experiments/tools`, such as `hunt`, `replay`, `why` and `ui`."""

@@ -156,8 +156,9 @@ class HarmTable(NamedTuple):
         asked for no final reads   nothing                       NOT_CHECKED, or OTHERS_NOT_CHECKED likewise
         ended before final reads   nothing                       ENDED_EARLY
 
-        `schedule_table.py` makes the cell from the runs of one design; scenarios have none. It omits `no loss
-        found` if every run of the table may hide a loss. The line is about all runs: `loss_proof_of` chooses its case.
+        `schedule_table.py` makes the cell from the runs of one design; a table of scenarios has none.
+        It omits `no loss found` if every run of the table may hide a loss.
+        The line is about all runs: `loss_proof_of` chooses its case.
         """
         if self.loss_proof == "ended_early":
             return ENDED_EARLY

@@ -4,5 +4,5 @@ For Prometheus, `scrape.py` serves the counts of `experiments/results/meters`, a
 traces read `spans.py` first; `chrome_trace.py` writes them for Perfetto and `otlp.py` for OpenTelemetry. `grafana/`
 pushes dashboards.
 
-To add an exporter: write its file here, and call it from a command in `experiments/cli/`.
+To add an exporter: write its file here, and call it from a command in `experiments/cli`.
 """

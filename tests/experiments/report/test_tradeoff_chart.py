@@ -1,6 +1,7 @@
 """The views of a sweep show what speed costs, and say when clients ran out."""
 
 import re
+from contextlib import chdir
 from itertools import pairwise
 
 import pytest
@@ -28,7 +29,8 @@ check: [linearizable]
 def swept(tmp_path_factory):
     folder = tmp_path_factory.mktemp("quorum")
     asked, store = ("sweep", write(folder, QUORUM), "--over", "system.dynamo.w=1,3"), folder / "runs"
-    text, document = splitbrain(*asked, store=store).out, splitbrain(*asked, "--json", store=store).document
+    with chdir(folder):  # long paths would take further lines, and push the chart off the screen
+        text, document = splitbrain(*asked).out, splitbrain(*asked, "--json").document
     return text, document, [open_run(path.parent) for path in store.glob("*/summary.json")]
 
 
