@@ -88,20 +88,21 @@ class DurableNames:
             is_spared: gets a path, and the identity of the deleted file that would come back there, if any.
             recreate: see `restore_names`.
         """
-        if self.mode() is None:
+        mode = self.mode()
+        if mode is None:
             return []
         tree = self._tree()
         with self._changing() as durable:
             present, spared = tree.identities(), []
             for name in _unsynced(durable, tree):
                 deleted = durable[name].identity if name in durable and durable[name].identity not in present else None
-                if self.mode() == COUNTED:
+                if mode == COUNTED:
                     deleted = None  # no file comes back, so its name counts even if its content is unknown
-                is_drawn = self.mode() == UNDONE and rng is not None and rng.getrandbits(1)
+                is_drawn = mode == UNDONE and rng is not None and rng.getrandbits(1)
                 if is_drawn or is_spared(tree.path(name), deleted) or self._is_mount_point(name, durable, tree):
                     spared.append(name)
             names.commit(durable, tree.names, spared)
-            for root in self._roots if self.mode() == UNDONE else ():
+            for root in self._roots if mode == UNDONE else ():
                 restore_names(root, durable, recreate)
             return [tree.path(name) for name in _unsynced(durable, tree)]
 
