@@ -34,8 +34,10 @@ from splitbrain.chaos.targets import (
     split_service,
 )
 from splitbrain.cluster.control import Control
-from splitbrain.cluster.journal import NO_MATCH
+from splitbrain.cluster.journal import FaultSkipped
 from splitbrain.cluster.topology import Topology
+
+NO_MATCH = ": nobody is that now"  # how the reason of a skipped fault ends if its target selected no node
 
 if TYPE_CHECKING:
     from splitbrain.chaos.voters import Voters
@@ -95,6 +97,14 @@ def _no_target(word: str, view: ClusterView) -> NotInjected:
     if word in LEADER_WORDS and view.leader is not None:
         return NotInjected(f"{word} of {view.roles.topology.focus}{NO_MATCH}")
     return NobodyToHit(f"{word}{NO_MATCH}")
+
+
+def plain_reason(skipped: FaultSkipped) -> str:
+    """Why a fault was skipped, for people. Its `reason` can't be reworded, since that is part of the digest."""
+    if skipped.reason.endswith(NO_MATCH):
+        target = skipped.reason.removesuffix(NO_MATCH)
+        return f"no node matched `{target}` at that time"
+    return skipped.reason
 
 
 def resolve(words: tuple[str, ...], aim: TargetResolver) -> tuple[NodeId, ...]:

@@ -156,10 +156,6 @@ SkipCause: TypeAlias = Literal["limit", "target", "unseen", "chance", "other"]
 """Too many servers would be down; no node matched; the awaited moment did not come; a draw; the fault's own reason."""
 
 
-NO_MATCH = ": nobody is that now"
-"""How the reason of a `FaultSkipped` ends if its target selected no node."""
-
-
 class FaultSkipped(Event, frozen=True):
     """The controller could not inject a fault, and why."""
 
@@ -169,14 +165,6 @@ class FaultSkipped(Event, frozen=True):
     error: bool = False  # it had no target, which the schedule doesn't allow
     key: str = ""  # the step's key in the plan; "" for the whole schedule
     cause: SkipCause | None = None  # None: an earlier release recorded it
-
-    @property
-    def plain_reason(self) -> str:
-        """The reason in words for people. `reason` itself can't be reworded, since it is part of the digest."""
-        if self.reason.endswith(NO_MATCH):
-            target = self.reason.removesuffix(NO_MATCH)
-            return f"no node matched `{target}` at that time"
-        return self.reason
 
 
 class CommandGiven(Event, frozen=True):

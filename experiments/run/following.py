@@ -4,6 +4,7 @@ from collections import Counter
 
 import msgspec
 
+from splitbrain.chaos.target_resolver import plain_reason
 from splitbrain.cluster.sim.order import Order
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.order import written
@@ -41,7 +42,7 @@ def unfollowed(plan: Plan, order: Order | None, recording: Recording) -> Unfollo
 def _of_schedule(plan: Plan, recording: Recording) -> Unfollowed | None:
     by_chance = {step.name for step in plan.chaos if step.probability < 1}
     missed = [
-        f"{skipped.fault} at {skipped.planned_ns / 1e9:.3f} s was skipped ({skipped.plain_reason})"
+        f"{skipped.fault} at {skipped.planned_ns / 1e9:.3f} s was skipped ({plain_reason(skipped)})"
         for skipped in recording.skipped
         if skipped.error or skipped.fault not in by_chance
     ]

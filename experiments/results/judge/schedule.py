@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 
 from splitbrain.actors.real.events import ShellStarted
+from splitbrain.chaos.target_resolver import plain_reason
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.checkers.internal.commands import undone_commands
 from splitbrain.experiments.measure.checkers.verdict import Verdict, first_in_reason
@@ -27,7 +28,7 @@ def schedule_verdict(
     violations = [
         Violation(
             property="faults are injected",
-            text=f"{step.fault} at {step.planned_ns / 1e9:.3g} s hit nobody ({step.plain_reason})",
+            text=f"{step.fault} at {step.planned_ns / 1e9:.3g} s hit nobody ({plain_reason(step)})",
             time_ns=step.planned_ns,
         )
         for step in missed

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.real.events import ShellStarted
 from splitbrain.actors.settings import SECOND
+from splitbrain.chaos.target_resolver import plain_reason
 from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
@@ -46,12 +47,12 @@ SettingsByKey: TypeAlias = Mapping[str, Mapping[str, Any]]  # a step's key -> th
 def of_skip(skip: FaultSkipped) -> Shortfall:
     """A turn that the controller did not inject."""
     if skip.cause == "limit":
-        return Shortfall("skipped", skip.planned_ns, skip.plain_reason, "write max_affected: all")
+        return Shortfall("skipped", skip.planned_ns, plain_reason(skip), "write max_affected: all")
     if skip.cause == "unseen":
-        return Shortfall("never reached", None, skip.plain_reason, "change the condition, or give it more time")
+        return Shortfall("never reached", None, plain_reason(skip), "change the condition, or give it more time")
     if skip.cause == "target" or skip.error:
-        return Shortfall("hit nobody", skip.planned_ns, skip.plain_reason, ALLOW)
-    return Shortfall("skipped", skip.planned_ns, skip.plain_reason)
+        return Shortfall("hit nobody", skip.planned_ns, plain_reason(skip), ALLOW)
+    return Shortfall("skipped", skip.planned_ns, plain_reason(skip))
 
 
 def longer_run(plan: Plan, needed_ns: int | None = None) -> str:

@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
+from splitbrain.chaos.target_resolver import plain_reason
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.metrics.phases import MEASURED, labelled_faults
 from splitbrain.experiments.measure.recording import FaultRecord, Recording
@@ -120,7 +121,7 @@ def _group_lines(run: Recording, held: Sequence[Belief]) -> Iterator[Line]:
 def _other_lines(run: Recording) -> Iterator[Line]:
     """Faults that were skipped, and servers that stopped outside any fault on them."""
     for skipped in run.skipped:
-        yield Line(skipped.planned_ns, "other", f"{skipped.fault} is skipped: {short_lists(skipped.plain_reason)}")
+        yield Line(skipped.planned_ns, "other", f"{skipped.fault} is skipped: {short_lists(plain_reason(skipped))}")
     for node, state, start_ns, _ in absences(run):
         on_node = (fault for fault in run.faults if node in fault.nodes and fault.traits.stops is not False)
         if state == "down" and not any(each.earliest_ns <= start_ns <= run.fault_end_ns(each) for each in on_node):

@@ -12,6 +12,7 @@ from typing import NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
+from splitbrain.chaos.target_resolver import plain_reason
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.define.plan import Plan, encode
@@ -141,7 +142,7 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
     ends_ns = [recording.fault_end_ns(fault) for fault in recording.faults if fault.step == probe.trigger]
     if not ends_ns:
         reasons = (
-            "; ".join(dict.fromkeys(skipped.plain_reason for skipped in recording.skipped)) or "the run ended first"
+            "; ".join(dict.fromkeys(plain_reason(skipped) for skipped in recording.skipped)) or "the run ended first"
         )
         raise BadRequest(f"the trigger was not injected {run} ({reasons}); change its step so that it always is")
     if max(ends_ns) > probe.stretch.since_ns:
