@@ -3,18 +3,20 @@
 import sys
 from collections.abc import Callable, Container, Iterator, Sequence
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, TypeAlias
 
 import click
 from rich.console import Console
 
 from splitbrain.actors.history import Operation
+from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
 from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.measure.recording.final_phase import final_servers
 from splitbrain.experiments.results.store import find_run, find_runs, load_recording
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, filtered, select_runs
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.lost import lost_runs
-from splitbrain.experiments.results.store.query import QueryError, write
+from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError, write
 from splitbrain.experiments.results.store.views import VIEWS
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
@@ -26,42 +28,63 @@ WRITERS: dict[str, Callable[[Sequence[Operation], Container[int]], Iterator[str]
     "edn": edn_lines,
     "jsonl": json_lines,
 }
-FORMS: dict[str, Literal["csv", "parquet"]] = {"csv": "csv", "parquet": "parquet"}
+Form: TypeAlias = Literal["csv", "parquet"]
+FORMS: dict[str, Form] = {"csv": "csv", "parquet": "parquet"}
+DESIGNS = "designs"
+TABLES = (*VIEWS, DESIGNS)
 
 
 @click.command
 @click.argument("names", metavar="RUN|GROUP...", nargs=-1)
 @click.option("--to", "to", metavar="|".join((*WRITERS, *FORMS)), required=True, help="The format.")
-@click.option("--table", metavar="NAME", help=f"For csv and parquet: one of {', '.join(VIEWS)}; default: history.")
+@click.option("--table", metavar="NAME", help=f"For csv and parquet: one of {', '.join(TABLES)}; default: history.")
 @click.option("--sql", metavar="SELECT", help="For csv and parquet: write this query's result, as in `splitbrain sql`.")
 @click.option(
     "--out",
     type=click.Path(path_type=Path, dir_okay=False),
     help="The file; edn and jsonl go to standard output without one.",
 )
+@baseline_option
+@metric_option
+@filter_options
 @store_option
 @answering
 def export(
-    names: Sequence[str], *, to: str, table: str | None, sql: str | None, out: Path | None, store: Path
+    names: Sequence[str], *, to: str, table: str | None, sql: str | None, out: Path | None, store: Path, **wanted: Any
 ) -> Answer:
     """Write runs in a format that other tools read: a history as EDN or JSON Lines, any table as CSV or Parquet.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group or a tag; without one csv and parquet
-    have all runs of the store. `splitbrain check FILE` reads EDN and JSON Lines.
+    have all runs of the store that match the filters. `splitbrain check FILE` reads EDN and JSON Lines.
+
+    The table `runs` has a column for each setting that differs. The table `designs` is the one that `compare` shows for
+    the same names, filters, --baseline and --metric; without names and filters, that of the last group.
 
     \b
     splitbrain export @last --to edn --out history.edn
     splitbrain export @last-group --to parquet --table history --out history.parquet
-    splitbrain export --to csv --table runs --out runs.csv
+    splitbrain export --since 7d --to csv --table runs --out runs.csv
+    splitbrain export --since 7d --to csv --table designs --out designs.csv
     """
+    filters, baseline, metrics = filter_in(wanted), wanted.get("baseline"), wanted.get("metrics", ())
+    if (baseline or metrics) and table != DESIGNS:
+        raise BadRequest(f"--baseline and --metric go with --table {DESIGNS}")
     if to in FORMS:
-        return _table(store, names, FORMS[to], select=_select(table, sql), out=out)
+        _check_table(table, sql)
+        if out is None:
+            raise BadRequest(f"--to {to} needs a file: --out FILE")
+        if table == DESIGNS:
+            return _designs(store, names, filters, form=FORMS[to], out=out, baseline=baseline, metrics=metrics)
+        return _table(store, names, filters, form=FORMS[to], out=out, table=table, sql=sql)
     if to not in WRITERS:
         raise BadRequest(f"--to {to}: there is {', '.join((*WRITERS, *FORMS))}")
     if table or sql:
         raise BadRequest(f"--to {to} writes the history of a run; --table and --sql go with {' and '.join(FORMS)}")
+    if filters != NO_FILTER:
+        names = [entry.run for entry in _selected(store, names, filters, Omissions()) if entry.state != "unreadable"]
     if len(names) != 1:
-        raise BadRequest(f"--to {to} writes the history of one run; {len(names)} are named")
+        how = "are named" if filters == NO_FILTER else "match the filters"
+        raise BadRequest(f"--to {to} writes the history of one run; {len(names)} {how}")
     return _history(store, names[0], to, out)
 
 
@@ -86,45 +109,89 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
     return Answer(document | {"file": str(out)}, view)
 
 
-def _select(table: str | None, sql: str | None) -> str:
-    """The SQL query for `--table` or `--sql`."""
+def _check_table(table: str | None, sql: str | None) -> None:
     if table and sql:
         raise BadRequest("--table names a table and --sql gives a query: use only one of them")
-    if table is not None and table not in VIEWS:
-        raise BadRequest(f"--table {table}: there is {', '.join(VIEWS)}")
-    return sql or f"SELECT * FROM {table or 'history'}"
+    if table is not None and table not in TABLES:
+        raise BadRequest(f"--table {table}: there is {', '.join(TABLES)}")
 
 
 def _table(
-    store: Path, names: Sequence[str], form: Literal["csv", "parquet"], *, select: str, out: Path | None
+    store: Path, names: Sequence[str], filters: RunFilter, *, form: Form, out: Path, table: str | None, sql: str | None
 ) -> Answer:
     """Export a table of the named runs, none of which may be damaged; without names, of all readable runs."""
     omissions = Omissions()
-    selected = _named(store, names, omissions) if names else entries(store)
-    if out is None:
-        raise BadRequest(f"--to {form} needs a file: --out FILE")
+    selected = _selected(store, names, filters, omissions)
+    select = sql or f"SELECT * FROM {table or 'history'}"
+    given: Given = ()
+    if table == "runs":
+        from splitbrain.experiments.views.exporters.sheets import run_columns  # lazy: it imports all of `compare`
+
+        given = run_columns(store, selected, for_sheet=form == "csv")
+        select += f" LEFT JOIN {GIVEN} USING (folder) ORDER BY runs.rowid"
     left_out: list[str] = []
     try:
         with writing(out):
             refuse = _refuse if names else left_out.append
-            count = write(store, select, out, form=form, runs=selected, warn=omissions.warn, left_out=refuse)
+            count = write(
+                store, select, out, form=form, runs=selected, warn=omissions.warn, left_out=refuse, given=given
+            )
     except QueryError as error:
         raise BadRequest(str(error)) from error
+    runs = [entry.run for entry in selected if entry.state != "unreadable"]
+    return incomplete(_written(out, form, count, runs=runs, omissions=omissions), left_out)
 
+
+def _designs(
+    store: Path,
+    names: Sequence[str],
+    filters: RunFilter,
+    *,
+    form: Form,
+    out: Path,
+    baseline: str | None,
+    metrics: Sequence[str],
+) -> Answer:
+    """Export the table of designs."""
+    from splitbrain.experiments.cli.export_designs import selected_designs  # lazy: it imports all of `compare`
+    from splitbrain.experiments.views.exporters.sheets import design_columns  # lazy, as above
+
+    table, lost = selected_designs(store, names, filters, baseline=baseline, metrics=metrics)
+    omissions, given = Omissions(lost), design_columns(table, for_sheet=form == "csv")
+    try:
+        with writing(out):
+            count = write(store, f"SELECT * FROM {GIVEN}", out, form=form, runs=[], warn=omissions.warn, given=given)
+    except QueryError as error:
+        raise BadRequest(str(error)) from error
+    runs = [run.origin.run for row in table.rows for run in row.runs]
+    return _written(out, form, count, runs=runs, omissions=omissions)
+
+
+def _written(out: Path, form: Form, count: int, *, runs: list[str], omissions: Omissions) -> Answer:
     def view(console: Console) -> None:
         console.print(f"{counted(count, 'row')} in {out}", soft_wrap=True)
 
-    runs = [entry.run for entry in selected if entry.state != "unreadable"]
-    document = {"runs": runs, "format": form, "rows": count, "file": str(out), **omissions.document()}
-    return incomplete(Answer(document, view), left_out)
+    return Answer({"runs": runs, "format": form, "rows": count, "file": str(out), **omissions.document()}, view)
 
 
-def _named(store: Path, names: Sequence[str], omissions: Omissions) -> list[Entry]:
+def _selected(store: Path, names: Sequence[str], filters: RunFilter, omissions: Omissions) -> list[Entry]:
+    """The store's rows of the runs to export. Without names it has the unreadable ones, since they may match."""
+    if names:
+        return _named(store, names, filters, omissions)
+    stored = entries(store)
+    readable = [entry for entry in stored if entry.state != "unreadable"]
+    matching = {entry.folder for entry in filtered(store, readable, filters)}
+    if filters != NO_FILTER and not matching:
+        raise BadRequest(f"no run in {store} matches the filters; `splitbrain list` takes the same ones")
+    return [entry for entry in stored if entry.folder in matching or entry.state == "unreadable"]
+
+
+def _named(store: Path, names: Sequence[str], filters: RunFilter, omissions: Omissions) -> list[Entry]:
     """The store's rows of the runs with these names. Raises BadRequest for a run in another store."""
     all_entries, selected = entries(store), set()
     present = {entry.run for entry in all_entries}
     for name in names:
-        runs = find_runs(store, name)
+        runs = find_runs(store, name) if filters == NO_FILTER else select_runs(store, filters, name)
         for run in runs:
             if run.origin.run not in present:
                 raise BadRequest(f"{name} is not in the store {store}; add --store {run.path.parent}")

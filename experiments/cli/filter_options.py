@@ -1,4 +1,4 @@
-"""The options by which `list`, `compare` and `report` select runs, and the last two what they compare."""
+"""The options by which `list`, `compare`, `report` and `export` select runs, and the last three what they compare."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar

@@ -36,7 +36,7 @@ class Header(NamedTuple):
 
     def value(self, name: str, cell: str) -> Any:
         """Parse a cell of the column `name`."""
-        if cell.startswith(GUARD) and cell[1:2] in FORMULA:
+        if cell.startswith(GUARD) and cell.lstrip(GUARD).startswith(FORMULA):
             cell = cell[1:]
         meaning = meaning_of(name)
         cell = cell if meaning in ("value", "input", "result") else cell.strip()

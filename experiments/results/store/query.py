@@ -26,6 +26,7 @@ from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.store.record_files import RecordFiles, Warn, with_unique_ids
+from splitbrain.experiments.results.store.sheet_texts import quoted_name, without_formulas
 from splitbrain.experiments.results.store.views import EXAMPLES, METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
 from splitbrain.experiments.text.decoding import is_deeper
 
@@ -45,6 +46,8 @@ POLL_S = 0.05
 MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
 T = TypeVar("T")
 Flags: TypeAlias = Mapping[str, Mapping[str, bool | None]]  # further columns of `runs`, with their values by folder
+Given: TypeAlias = Sequence[tuple[str, str, Sequence[Any]]]  # the name, the type and the values of each column
+GIVEN = "given_columns"  # the table that has them
 LISTS_TABLES = re.compile(
     r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE
 )  # queries that list the tables
@@ -62,6 +65,7 @@ class QueryScope(NamedTuple):
     files: RecordFiles
     warn: Warn  # called for each run or file that is left out
     flags: Flags = {}
+    given: Given = ()
 
 
 def silently(_: str) -> None:
@@ -104,30 +108,6 @@ def query(
     return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn, flags=flags)
 
 
-FORMULA = r"'^[=+\-@\t\r]'"
-CONTROL_CHARACTERS = r"'[\x00-\x08\x0b-\x1f]'"
-
-
-def _without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> str:
-    """Wrap a query so that each string that a spreadsheet would take for a formula gets a leading apostrophe.
-
-    Strings with terminal control characters are written as JSON. A warning counts both.
-    """
-    selected, changed = [], []
-    for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
-        is_formula = f"regexp_matches(#{number}, {FORMULA}) AND TRY_CAST(#{number} AS DOUBLE) IS NULL"
-        has_control = f"regexp_matches(#{number}::VARCHAR, {CONTROL_CHARACTERS})"
-        plain = f"if({is_formula}, chr(39) || #{number}, #{number})" if kind == "VARCHAR" else f"#{number}::VARCHAR"
-        guarded = f"if({has_control}, to_json(#{number})::VARCHAR, {plain})"
-        selected.append(f"{guarded if 'VARCHAR' in kind else f'#{number}'} AS {_name(name)}")
-        if "VARCHAR" in kind:
-            changed.append(f"count(*) FILTER ({guarded} != #{number}::VARCHAR)")
-    counts = connection.execute(f"SELECT {', '.join(changed)} FROM ({sql}\n)").fetchone() if changed else None
-    if count := sum(counts or ()):
-        warn(f"texts changed since they look like formulas or have control characters (Parquet keeps them): {count:,}")
-    return f"SELECT {', '.join(selected)} FROM ({sql}\n)"
-
-
 def _warn_of_doubles(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> None:
     """Warn of columns that lose precision: Parquet has no 128-bit integers, the type of a sum of integers."""
     for name, kind, *_ in connection.execute(f"DESCRIBE {sql}").fetchall():
@@ -144,8 +124,9 @@ def write(
     runs: Sequence[Entry],
     warn: Warn = silently,
     left_out: Warn | None = None,
+    given: Given = (),
 ) -> int:
-    """Write a query's result to a file, atomically. Returns the number of rows.
+    """Write a query's result to a file, atomically. Returns the number of rows. The table GIVEN has `given`.
 
     Raises: QueryError, StoreError as `query` does, and OSError.
     """
@@ -155,7 +136,7 @@ def write(
     def copied(connection: duckdb.DuckDBPyConnection) -> int:
         if form == "parquet":
             _warn_of_doubles(connection, inner, warn)
-        rows = _without_formulas(connection, inner, warn) if form == "csv" else inner
+        rows = without_formulas(connection, inner, warn) if form == "csv" else inner
         target = parquet.quoted(str(draft.resolve()))
         try:
             count = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
@@ -167,7 +148,7 @@ def write(
         return int(count[0]) if count else 0
 
     with draft_of_output(out) as draft:
-        return _run_query(store, sql, runs, copied, warn=warn, left_out=left_out or warn, may_write=draft)
+        return _run_query(store, sql, runs, copied, warn=warn, left_out=left_out or warn, may_write=draft, given=given)
 
 
 def _run_query(
@@ -180,6 +161,7 @@ def _run_query(
     left_out: Warn,
     may_write: Path | None = None,
     flags: Flags | None = None,
+    given: Given = (),
 ) -> T:
     """Call `execute` with a connection that has the query's tables. Files that can't be read are left out."""
     rows = entries(store) if runs is None else runs
@@ -187,9 +169,10 @@ def _run_query(
         left_out(broken.problem)
     readable = with_unique_ids([entry for entry in rows if entry.state != "unreadable"], warn)
     files = RecordFiles(store.resolve(), readable, left_out)
+    scope = QueryScope(store, readable, files, left_out, flags or {}, given)
     while True:
         try:
-            with _sandboxed(sql, QueryScope(store, readable, files, left_out, flags or {}), may_write) as connection:
+            with _sandboxed(sql, scope, may_write) as connection:
                 result = _interruptibly(execute, connection)
                 break
         except QueryError as error:
@@ -261,6 +244,9 @@ def _create_tables(
     for name, make in TABLES.items():
         if name in words:
             _table(connection, name, *make(subject))
+    if subject.given:
+        kinds = {name: kind for name, kind, _ in subject.given}
+        _table(connection, GIVEN, kinds, {name: list(values) for name, _, values in subject.given})
     where = f"{subject.store.resolve()}/"
     allowed = ", ".join(
         map(parquet.quoted, (where, parquet.exactly(where)))
@@ -282,14 +268,14 @@ def _table(
     """Create a table from Python values; lists and mappings are passed as JSON."""
     plain = {column: kind if kind in ("BIGINT", "DOUBLE", "BOOLEAN") else "VARCHAR" for column, kind in kinds.items()}
     given = {column: tables.array(columns[column], plain[column]) for column in kinds}
-    cast = ", ".join(f"{_cast(column, plain[column], kind)} AS {_name(column)}" for column, kind in kinds.items())
+    cast = ", ".join(f"{_cast(column, plain[column], kind)} AS {quoted_name(column)}" for column, kind in kinds.items())
     connection.register("given", given)
     connection.execute(f"CREATE TABLE {name} AS SELECT {cast} FROM given")
     connection.unregister("given")
 
 
 def _cast(column: str, plain: str, kind: str) -> str:
-    value = f"CAST({_name(column)} AS {plain})"  # numpy gives no type for a column without values
+    value = f"CAST({quoted_name(column)} AS {plain})"  # numpy gives no type for a column without values
     if kind == "MAP(VARCHAR, VARCHAR)":
         return f"CAST(CAST({value} AS JSON) AS {kind})"
     if kind == "TIMESTAMP":
@@ -301,7 +287,9 @@ def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str
     """Create a view over the same Parquet file of several runs, with a column for the run's id."""
     columns = {column: kind for column, (kind, _) in VIEWS[name].columns.items() if column != "run"}
     if not paths:
-        empty = ", ".join(f"NULL::{kind} AS {_name(column)}" for column, kind in {"run": "VARCHAR", **columns}.items())
+        empty = ", ".join(
+            f"NULL::{kind} AS {quoted_name(column)}" for column, kind in {"run": "VARCHAR", **columns}.items()
+        )
         connection.execute(f"CREATE VIEW {name} AS SELECT {empty} WHERE false")
         return
     connection.execute("CREATE SCHEMA IF NOT EXISTS files")  # a separate schema, hidden from SHOW TABLES
@@ -405,10 +393,6 @@ def _as_columns(view: dict[str, Any], rows: Sequence[tuple[Any, ...]]) -> tuple[
 
 Maker = Callable[[QueryScope], tuple[dict[str, str], dict[str, list[Any]]]]
 TABLES: dict[str, Maker] = {"runs": _runs, "metrics": _metrics, "verdicts": _verdicts, "settings": _settings}
-
-
-def _name(column: str) -> str:
-    return '"' + column.replace('"', '""') + '"'
 
 
 __all__ = ["EXAMPLES", "VIEWS", "QueryError", "Rows", "query"]

@@ -1,0 +1,44 @@
+"""Keeps texts from becoming formulas when a spreadsheet opens a query's result as CSV."""
+
+import re
+
+import duckdb
+
+from splitbrain.experiments.measure.formats.csv_history import GUARD
+from splitbrain.experiments.results.store.record_files import Warn
+
+FORMULA_START = r"^'*[=+\-@\t\r]"  # a text that looks guarded is guarded too, so that reading it back restores it
+FORMULA = "'" + FORMULA_START.replace("'", "''") + "'"  # in SQL
+NEGATIVE_NUMBER = r"-(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?"
+CONTROL_CHARACTERS = r"'[\x00-\x08\x0b-\x1f]'"
+
+
+def without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> str:
+    """Wrap a query so that each text or header that a spreadsheet would take for a formula gets a leading apostrophe.
+
+    Strings with terminal control characters are written as JSON. A warning counts both.
+    """
+    selected, changed = [], []
+    for number, (name, kind, *_) in enumerate(connection.execute(f"DESCRIBE {sql}").fetchall(), 1):
+        text = f"#{number}::VARCHAR"
+        is_formula = f"regexp_matches({text}, {FORMULA}) AND NOT regexp_full_match({text}, '{NEGATIVE_NUMBER}')"
+        plain = f"if({is_formula}, chr(39) || {text}, {text})"
+        guarded = f"if(regexp_matches({text}, {CONTROL_CHARACTERS}), to_json(#{number})::VARCHAR, {plain})"
+        has_text = "VARCHAR" in kind or kind.startswith("ENUM")
+        selected.append(f"{guarded if has_text else f'#{number}'} AS {quoted_name(_header(name))}")
+        if has_text:
+            changed.append(f"count(*) FILTER ({guarded} != {text})")
+    counts = connection.execute(f"SELECT {', '.join(changed)} FROM ({sql}\n)").fetchone() if changed else None
+    if count := sum(counts or ()):
+        warn(f"texts changed since they look like formulas or have control characters (Parquet keeps them): {count:,}")
+    return f"SELECT {', '.join(selected)} FROM ({sql}\n)"
+
+
+def _header(name: str) -> str:
+    is_formula = re.match(FORMULA_START, name) and not re.fullmatch(NEGATIVE_NUMBER, name)
+    return GUARD + name if is_formula else name
+
+
+def quoted_name(column: str) -> str:
+    """A column's name in SQL."""
+    return '"' + column.replace('"', '""') + '"'

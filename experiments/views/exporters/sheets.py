@@ -1,0 +1,83 @@
+"""The columns that `export` adds to the table `runs`, and those of its table `designs`."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+
+from splitbrain.experiments.compare.anomalies import anomaly_of_metric
+from splitbrain.experiments.compare.design_columns import columns_of
+from splitbrain.experiments.compare.design_table import DesignTable
+from splitbrain.experiments.compare.design_values import DesignColumn
+from splitbrain.experiments.compare.settings import LACKING, Setting, differing_settings
+from splitbrain.experiments.compare.setups import Setup, code_of
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.listed_plans import ListedPlans
+from splitbrain.experiments.results.store.setting_columns import Column, setting_columns, with_free_names
+from splitbrain.experiments.results.store.views import RUNS
+
+
+def run_columns(store: Path, runs: Sequence[Entry], *, for_sheet: bool) -> list[Column]:
+    """Each run's `folder`, and the settings in which the runs differ. A run that can't be read has no row."""
+    plans = ListedPlans(store)
+    setups: dict[tuple[str, ...], Setup] = {}
+    for entry in runs:
+        if entry.state != "unreadable" and entry.setup not in setups and (run := plans.run_like(entry)):
+            settings = plans.settings(entry) | code_of(run.path)
+            setups[entry.setup] = Setup("", "", "", "", axes={}, settings=settings, inherited=(), details={})
+    readable = [entry for entry in runs if entry.setup in setups]
+    index_of_setup = {setup: index for index, setup in enumerate(setups)}
+    differing = differing_settings([{"": setup} for setup in setups.values()]) if setups else []
+    by_run = [
+        setting._replace(values=tuple(setting.values[index_of_setup[entry.setup]] for entry in readable))
+        for setting in differing
+    ]
+    taken = {*RUNS, *(metric for entry in runs for metric in entry.metrics)}
+    folders = Column("folder", "VARCHAR", [entry.folder for entry in readable])
+    return [folders, *with_free_names(_of_settings(by_run, for_sheet=for_sheet), taken)]
+
+
+def design_columns(table: DesignTable, *, for_sheet: bool) -> list[Column]:
+    """The table of designs, with the numbers that `compare --json` has."""
+    rows = table.rows
+    names = [Column("design", "VARCHAR", [row.title for row in rows])]
+    if any(row.point for row in rows):
+        names.append(Column("point", "VARCHAR", [row.point for row in rows]))
+    names.append(Column("experiment", "VARCHAR", [row.runs[0].plan.experiment for row in rows]))
+    usual = columns_of(rows, ())  # also with --metric, no loss is left out
+    results = [
+        Column("runs", "BIGINT", [len(row.runs) for row in rows]),
+        Column("seeds", "BIGINT", [row.seeds for row in rows]),
+        Column("outcome", "VARCHAR", [row.outcome for row in rows]),
+        Column("failed", "VARCHAR", ["; ".join(_failures(usual, index)) or None for index in range(len(rows))]),
+    ]
+    for column in (*table.columns, *filter(None, [table.time_served])):
+        if column.name != "seeds":
+            results.append(Column(_name_with_unit(column), "DOUBLE", column.numbers))
+    settings = _of_settings(table.settings, for_sheet=for_sheet)
+    return [*names, *with_free_names(settings, (column.name for column in (*names, *results))), *results]
+
+
+def _of_settings(settings: Iterable[Setting], *, for_sheet: bool) -> Iterator[Column]:
+    for setting in settings:
+        texts = [None if value == LACKING else value for value in setting.values]
+        yield from setting_columns(setting.path, texts, for_sheet=for_sheet)
+
+
+def _failures(columns: Sequence[DesignColumn], row: int) -> Iterator[str]:
+    """A row's losses, failed checks and missed expectations, such as `check linearizable: fails (2 of 5 runs)`."""
+    for column in columns:
+        value = column.values[row]
+        # A metric that the file names stands in for the column of the loss that it counts.
+        if value.is_bad or (anomaly_of_metric(column.name) and (value.number or value.worst)):
+            yield f"{column.name}: {value.whole_text}"
+
+
+def _name_with_unit(column: DesignColumn) -> str:
+    """Most names end in their unit already, and counts need none."""
+    if column.kind != "measured":
+        return f"{column.name} failed_share"
+    metric = MetricName.parse(column.name).metric
+    if metric in METRICS and METRICS[metric].unit == "share" and not metric.endswith("_share"):
+        return f"{metric}_share{column.name.removeprefix(metric)}"
+    return column.name
