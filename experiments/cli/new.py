@@ -18,7 +18,7 @@ from splitbrain.experiments.define.spec.document import scalar
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.views.exporters.files import writing
-from splitbrain.experiments.views.terminal.output import Answer, answering
+from splitbrain.experiments.views.terminal.output import STORE, Answer, answering, store_option
 
 TEMPLATE = """\
 # Run it:      splitbrain run {file}
@@ -130,16 +130,46 @@ def _yaml_string(name: str) -> str:
 
 def _copy_of(experiment: str, path: Path) -> dict[Path, str]:
     """The text of a built-in experiment under another name, and of the files that it needs. Raises BadRequest."""
-    known = names_of_experiments()
-    if experiment not in known:
-        hint = did_you_mean(experiment, known, "splitbrain list experiments")
-        raise BadRequest(f"--from {experiment}: no built-in experiment has this name; {hint}")
     text = _copied(CATALOG / f"{experiment}.yaml")
     renamed = re.sub(r"^name: .*$", f"name: {_yaml_string(path.stem)}", text, count=1, flags=re.MULTILINE)
     texts = {path.parent / file.relative_to(CATALOG): _copied(file) for file in _named_in(text)}
     if path in texts:
         raise BadRequest(f"{experiment} builds on a file {path.name}; choose another name")
     return {path: renamed} | texts
+
+
+def _of_run(name: str, path: Path, store: Path, *, force: bool) -> Answer:
+    """Write the file of a stored run. Raises BadRequest, StoreError."""
+    from splitbrain.experiments.results.store import StoreError, find_run  # lazy: only for a run
+    from splitbrain.experiments.results.store.errors import DamagedRun
+
+    try:
+        run = find_run(store, name)
+    except DamagedRun:
+        raise
+    except StoreError as error:
+        if name.startswith("@"):
+            raise
+        hint = did_you_mean(name, names_of_experiments(), "splitbrain list experiments")
+        raise BadRequest(f"--from {name}: no built-in experiment has this name; {hint}. As a run: {error}") from error
+    from splitbrain.experiments.cli.new_from_run import files_of_run, run_options  # lazy: it imports all systems
+
+    texts = files_of_run(run, path)
+    for copy in list(texts)[1:]:
+        with writing(copy):
+            copy.parent.mkdir(parents=True, exist_ok=True)
+    _write(texts, force=force)
+    document = dict(zip(("file", "code"), map(str, texts), strict=False)) | {"run": run.origin.run}
+    return _answer(document, list(texts), f"splitbrain run {path}{run_options(run.plan)}")
+
+
+def _answer(document: dict[str, str], files: list[Path], command: str) -> Answer:
+    def view(out: Console) -> None:
+        *others, last = map(str, files)
+        written = f"{', '.join(others)} and {last} are written" if others else f"{last} is written"
+        out.print(f"{written}; run it: {command}", soft_wrap=True)
+
+    return Answer(document, view)
 
 
 def _copied(file: Path) -> str:
@@ -216,7 +246,13 @@ def _project(folder: Path, *, force: bool) -> Answer:
 
 @click.command
 @click.argument("name")
-@click.option("--from", "source", metavar="EXPERIMENT", help="Copy this built-in experiment, with its comments.")
+@click.option(
+    "--from",
+    "source",
+    metavar="EXPERIMENT|RUN",
+    help="Copy this built-in experiment, with its comments. Or write the file of this run, with its variant, seed and "
+    "--set applied; like `run RUN`, that loads the Python files that the run kept.",
+)
 @click.option("--actor", is_flag=True, help="A protocol of your own: chain replication, as a subclass of Actor.")
 @click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
 @click.option("--server", is_flag=True, help="A real server in Python, and its client. Replace it with any program.")
@@ -230,6 +266,7 @@ def _project(folder: Path, *, force: bool) -> Answer:
 )
 @click.option("--tests", is_flag=True, help="A folder NAME: a design with a bug, its pytest tests, a CI workflow.")
 @click.option("--force", is_flag=True, help="Replace existing files.")
+@store_option
 @answering
 def new(
     name: str,
@@ -240,6 +277,7 @@ def new(
     language: str | None = None,
     tests: bool = False,
     actor: bool = False,
+    store: Path = Path(STORE),
 ) -> Answer:
     """Write an experiment file NAME.yaml, commented and ready to run.
 
@@ -247,6 +285,7 @@ def new(
     splitbrain new first
     splitbrain run first.yaml
     splitbrain new mine --from raft-vs-dynamo
+    splitbrain new winner --from @last
     splitbrain new chain --actor
     splitbrain new gossip --program go
     splitbrain new shop --tests
@@ -260,6 +299,8 @@ def new(
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
+    if source is not None and source not in names_of_experiments():
+        return _of_run(source, path, store, force=force)
     keys, build = ["file", "code", "server"], None
     if language is not None:
         texts = new_program.files(path, _yaml_string(path.stem), language)
@@ -273,10 +314,5 @@ def new(
     else:
         texts = _filled(path, services=services, server=server, actor=actor)
     _write(_with_defaults(texts, path.parent), force=force)
-
-    def view(out: Console) -> None:
-        *others, last = map(str, texts)
-        written = f"{', '.join(others)} and {last} are written" if others else f"{last} is written"
-        out.print(f"{written}; run it: {f'{build} && ' if build else ''}splitbrain run {path}", soft_wrap=True)
-
-    return Answer(dict(zip(keys, map(str, texts), strict=False)), view)
+    command = f"{f'{build} && ' if build else ''}splitbrain run {path}"
+    return _answer(dict(zip(keys, map(str, texts), strict=False)), list(texts), command)

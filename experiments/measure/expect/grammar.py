@@ -129,6 +129,12 @@ class Expectation(NamedTuple):
     scenarios: tuple[str, ...] = ()  # those that it names after `under`
 
     @property
+    def unscoped(self) -> str:
+        """Its text without the variants and the scenarios."""
+        _, _, body = _scope(self.text)
+        return body.strip()
+
+    @property
     def checker(self) -> str | None:
         """The checker that it is about, if any."""
         return self.claim.checker if isinstance(self.claim, VerdictIs) else None

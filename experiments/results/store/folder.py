@@ -43,6 +43,10 @@ from splitbrain.experiments.text.decoding import decode_json
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
 
 EXPERIMENT, JOURNALS = "experiment.yaml", "journal"
+AS_GIVEN = (
+    b"# This is the file as it was given: no --set, --seed or sweep is applied, and no variant is chosen.\n"
+    b"# `splitbrain new NAME --from RUN` writes the file of exactly one run.\n"
+)
 EVIDENCE = "evidence.bin"  # see `experiments.results.harms.evidence_file`
 RUN_LINK = "run"  # in a folder of `maelstrom test`: the link to its run
 CHANGING = (LOCK, MARKS, CHECKSUMS, "report.html", "nodes")  # these get no checksum
@@ -236,13 +240,19 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tup
     if code is not None:
         write_atomically(folder / CODE, code)
     if source is not None:
-        write_atomically(folder / EXPERIMENT, source)
+        write_atomically(folder / EXPERIMENT, _with_note(source) if plan.params else source)
     identity = Identity(origin.run, origin.group, origin.created_ns, plan.experiment)
     first = Checksums(identity, checksums.of_files(folder))
     write_atomically(folder / CHECKSUMS, first.encoded())
     lock = os.open(folder / LOCK, os.O_CREAT | os.O_RDWR, 0o644)
     fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     return lock, first
+
+
+def _with_note(source: bytes) -> bytes:
+    """A file that ends in AS_GIVEN. At the end it moves no line, and after a line break it changes no value."""
+    is_utf8 = b"\0" not in source
+    return source + AS_GIVEN if is_utf8 and source.endswith(b"\n") and not source.endswith(AS_GIVEN) else source
 
 
 def open_run(path: Path) -> StoredRun:

@@ -6,11 +6,11 @@ import jsonschema
 import pytest
 
 from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
 from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.define.spec.schema import json_schema
-from splitbrain.experiments.tools.debug.debugger.document import _of_plan
 
 US, EU, AP = "us-east-1", "eu-west-1", "ap-southeast-1"
 BASE = {
@@ -79,7 +79,7 @@ def test_a_dotted_path_changes_one_entry_without_a_warning(load, way):
 def test_a_stored_plan_has_enough_to_apply_the_override_again(load, way, value):
     spec = load(way, "cluster.regions", value)
     plan = decode(encode(unfold(spec, fabric="sim")[0]))
-    assert _of_plan(read_extended(spec.path), plan).plain()["cluster"]["regions"] == {AP: 3}
+    assert next(trees_of_plan(read_extended(spec.path), plan)).plain()["cluster"]["regions"] == {AP: 3}
 
 
 def test_replaced_settings_have_their_defaults(load):
