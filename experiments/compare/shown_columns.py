@@ -31,7 +31,7 @@ def shown_columns(
 ) -> list[DesignColumn]:
     """Those of the `columns` for programs that people need too, with the losses and other anomalies first."""
     if requested:
-        return list(columns)
+        return [_with_short_title(column) for column in columns]
     named = judged_metrics(runs_in(rows))
     has_scenarios = any(row.has_failures for row in rows)
     like_cells = as_in_cells((column.name for column in columns), (run.summary for run in runs_in(rows)))
@@ -47,7 +47,14 @@ def shown_columns(
             shown.append(with_best(metric_column(P99, rows, is_cost=True), rows))
         elif column.name in like_cells and not _is_needless(column, has_scenarios=has_scenarios):
             shown.append(column)
-    return sorted(shown, key=lambda column: not _counts_anomalies(column))
+    return sorted(map(_with_short_title, shown), key=lambda column: not _counts_anomalies(column))
+
+
+def _with_short_title(column: DesignColumn) -> DesignColumn:
+    """Every percentile of the latency is titled as `p99` is. The JSON keeps the titles of releases."""
+    if not column.name.startswith("latency_p"):
+        return column
+    return column._replace(title=column.title.removeprefix("latency "), subject=column.subject.removeprefix("latency "))
 
 
 def _counts_anomalies(column: DesignColumn) -> bool:

@@ -8,7 +8,7 @@ sides that differ in nothing.
 """
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.settings import (
@@ -189,14 +189,16 @@ def _field_of_each(sides: Sequence[Designs], field: str) -> list[str]:
 def _words_and_usual_values(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
     """For each side the words of its title, such as `fsync=10ms`; and the usual values that some titles leave out."""
     differing_paths = {label: _paths_differing_within(label, labels, settings) for label in set(labels)}
+    sides_by_setting: dict[Setting, list[int]] = {}
+    for setting in settings:
+        if sides := [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]:
+            sides_by_setting[setting] = sides
+    rare_values = _count_rare_values(sides_by_setting)
     words: list[list[str]] = [[] for _ in labels]
     usual: list[str] = []
-    for setting in settings:
-        concerned_sides = [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]
-        if not concerned_sides:
-            continue
-        value_counts = Counter(setting.values[index] for index in concerned_sides)
-        usual_value, _ = value_counts.most_common(1)[0]
+    for setting, concerned_sides in sides_by_setting.items():
+        # The usual values are those of one side. The commonest of each may fit no design: five servers in 1+1+1.
+        usual_value = setting.values[min(concerned_sides, key=lambda index: rare_values[index])]
         word_of_side = setting.words
         for index in concerned_sides:
             value = setting.values[index]
@@ -206,6 +208,15 @@ def _words_and_usual_values(labels: Sequence[str], settings: Sequence[Setting]) 
             elif value != LACKING and word_of_side[index] not in usual:
                 usual.append(word_of_side[index])
     return words, usual
+
+
+def _count_rare_values(sides_by_setting: Mapping[Setting, Sequence[int]]) -> Counter[int]:
+    """By the index of each side, the number of settings in which it does not have the commonest value."""
+    counts: Counter[int] = Counter()
+    for setting, sides in sides_by_setting.items():
+        commonest, _ = Counter(setting.values[index] for index in sides).most_common(1)[0]
+        counts.update(index for index in sides if setting.values[index] != commonest)
+    return counts
 
 
 def _paths_differing_within(label: str, labels: Sequence[str], settings: Sequence[Setting]) -> set[str]:

@@ -1,5 +1,6 @@
 """Names for the variants and matrix points of a group, in which no list or mapping is written out."""
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from textwrap import shorten
@@ -54,7 +55,7 @@ def short_texts(texts: Sequence[str]) -> list[str]:
     """The texts of one setting's values. If one is long, each keeps only the words that not all have."""
     if max(map(len, texts)) <= LONGEST_TEXT:
         return list(texts)
-    words = {text: text.split() for text in texts}
+    words = {text: _words_of_text(text) for text in texts}
     common = set.intersection(*map(set, words.values()))
     shortened = {}
     for text in words:
@@ -62,6 +63,12 @@ def short_texts(texts: Sequence[str]) -> list[str]:
         shortened[text] = telling if len(telling) <= LONGEST_TEXT else f"{telling[: LONGEST_TEXT - 2]}.."
     shortened = _distinct(shortened)
     return [shortened[text] for text in texts]
+
+
+def _words_of_text(text: str) -> list[str]:
+    """The words without brackets, each value with its key: `p50:2ms` and `p99:9ms` of `{p50: 2ms, p99: 9ms}`."""
+    with_keys = re.sub(r": (?![{\[])", ":", text)
+    return [word.strip("{}[],") for word in with_keys.split()]
 
 
 def _is_nested(value: Any) -> bool:

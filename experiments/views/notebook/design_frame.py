@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.compare.settings import LACKING, Setting
+from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 
 if TYPE_CHECKING:
     import pandas
@@ -26,8 +29,10 @@ def design_frame(table: DesignTable) -> pandas.DataFrame:
     columns: dict[str, Any] = {"design": [row.title for row in table.rows]}
     if any(row.point for row in table.rows):
         columns["point"] = [row.point for row in table.rows]
+    plans = [row.runs[0].plan for row in table.rows]
+    planned = [plan.matrix | flat_parameters_of(plan) for plan in plans]
     for setting in table.settings:
-        columns[setting.path] = _setting_column(setting)
+        columns[setting.path] = _setting_column(setting, is_number=_is_number(setting.path, planned))
     for column in table.columns:
         columns[column.name] = pandas.Series(column.numbers, dtype=float)
     if served := table.time_served:
@@ -36,11 +41,17 @@ def design_frame(table: DesignTable) -> pandas.DataFrame:
     return pandas.DataFrame(columns)
 
 
-def _setting_column(setting: Setting) -> Any:
-    """Numbers if all values are. Otherwise texts in the order of their size, so that 2ms sorts before 10ms."""
+def _is_number(path: str, planned: Sequence[Mapping[str, Any]]) -> bool:
+    """Whether the plans hold a setting as a number. A text may only look like one, as the version 3.10 does."""
+    types = {type(values[path]) for values in planned if path in values}
+    return bool(types) and types <= {int, float}
+
+
+def _setting_column(setting: Setting, *, is_number: bool) -> Any:
+    """Numbers, or else texts in the order of their size, so that 2ms sorts before 10ms."""
     pandas = require_pandas()
     values = [None if value == LACKING else value for value in setting.values]
-    try:
-        return pandas.to_numeric(values)
-    except ValueError:
-        return pandas.Categorical(values, [value for value in setting.order if value != LACKING], ordered=True)
+    if is_number:
+        with suppress(ValueError):  # a side may have `none`, or the values of several designs
+            return pandas.to_numeric(values)
+    return pandas.Categorical(values, [value for value in setting.order if value != LACKING], ordered=True)
