@@ -17,7 +17,6 @@ from splitbrain.experiments.views.terminal.output import Answer, plain_table
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.history import GroupChange
 
-MOST_CHANGES = 3  # in a group's line
 ON_SCREEN = 10  # groups in a terminal, without --limit
 
 
@@ -111,12 +110,11 @@ def _by_group(runs: Sequence[Entry]) -> dict[str, list[Entry]]:
 
 
 def _changes_text(group: _Group) -> str:
+    from splitbrain.experiments.compare.history import changes_text  # lazy: a list of runs needs no plans
+
     if group.previous is None:
         return ": ".join(filter(None, ("new", some(_variants(group.members)))))
-    texts = list(dict.fromkeys(change.text() for change in group.changes))
-    if rest := texts[MOST_CHANGES:]:
-        texts[MOST_CHANGES:] = [f"{len(rest)} more"]
-    return "; ".join(texts) or "same settings"
+    return changes_text(group.changes) or "same settings"
 
 
 def when(entry: Entry) -> str:

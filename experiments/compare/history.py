@@ -3,12 +3,14 @@
 from collections.abc import Iterator, Sequence
 from functools import cache, partial
 from pathlib import Path
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, TypeAlias
 
-from splitbrain.experiments.compare.parameters import NO_SETTINGS, Difference, differences
+from splitbrain.experiments.compare.parameters import NO_SETTINGS, Difference, replaced_settings
 from splitbrain.experiments.compare.sides import seeds_text
 from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.setting_texts import LATENCY
+from splitbrain.experiments.define.plan.short_names import short_texts
 from splitbrain.experiments.results.store import StoreError, open_run
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.input_files import differing
@@ -16,6 +18,10 @@ from splitbrain.experiments.results.store.inputs import kept_inputs
 from splitbrain.experiments.text.printable import printable
 
 LONGEST_VALUE = 24  # characters; of a longer one, a text only says that it changed
+MOST_OF_FAULTS = 3  # settings in a text; one new step has many
+
+_Hashes: TypeAlias = tuple[str, ...]
+"""The distinct hashes of the settings of some runs, sorted."""
 
 
 class GroupChange(NamedTuple):
@@ -42,7 +48,26 @@ class GroupChange(NamedTuple):
         if self.kind == "axis":
             return _axis_text(name, self.before, self.after)
         before, after = _short(self.before), _short(self.after)
+        if not (before and after) and isinstance(self.before, str) and isinstance(self.after, str):
+            before, after = map(_short, short_texts([self.before, self.after]))
         return f"{name} {before} → {after}" if before and after else name
+
+
+def changes_text(changes: Sequence[GroupChange]) -> str:
+    """All changes in one line, each once. Of the settings of faults it names only the first few."""
+    settings = {change.name for change in changes if change.kind == "setting"}
+    texts, of_faults = [], []
+    for change in changes:
+        is_said_by_another = change.name in settings if change.kind == "axis" else change.name.startswith(f"{LATENCY}.")
+        if is_said_by_another:
+            continue
+        if change.kind == "setting" and change.name.startswith("chaos."):
+            of_faults.append(change.text())
+        else:
+            texts.append(change.text())
+    if rest := of_faults[MOST_OF_FAULTS:]:
+        of_faults[MOST_OF_FAULTS:] = [f"{len(rest)} more of chaos"]
+    return "; ".join(dict.fromkeys(texts + of_faults))
 
 
 class History:
@@ -74,12 +99,12 @@ class History:
             for path in differing(old, new):
                 yield GroupChange("file", printable(new.name_of(path)), old.hashes.get(path), new.hashes.get(path))
 
-    def _settings(self, pairs: Sequence[tuple[Entry, Entry]]) -> list[GroupChange]:
+    def _settings(self, pairs: Sequence[tuple[_Hashes, _Hashes]]) -> list[GroupChange]:
         """Each changed setting once. Those of faults come last, since one new step has many."""
         by_path: dict[str, GroupChange] = {}
         try:
             for old, new in pairs:
-                for difference in self._differences(old.settings, new.settings):
+                for difference in self._differences(old, new):
                     change = GroupChange("setting", difference.path, difference.values["a"], difference.values["b"])
                     by_path.setdefault(difference.path, change)
         except StoreError:
@@ -87,26 +112,35 @@ class History:
         return sorted(by_path.values(), key=lambda change: (change.name.startswith("chaos."), "." not in change.name))
 
 
-def _differences(folders: dict[str, Path], before: str, after: str) -> list[Difference]:
-    """The settings that differ between two plans, which are given by the hashes of their settings."""
-    if before == after:
+def _differences(folders: dict[str, Path], before: _Hashes, after: _Hashes) -> list[Difference]:
+    """The `replaced_settings` between some old and some new plans."""
+    if not set(before).isdisjoint(after):
         return []
-    sides = {"a": [open_run(folders[before])], "b": [open_run(folders[after])]}
-    return [
-        difference
-        for difference in differences(sides)
-        if difference.kind == "parameter" and difference.path not in NO_SETTINGS
-    ]
+    old = [open_run(folders[settings]) for settings in before]
+    new = [open_run(folders[settings]) for settings in after]
+    return [difference for difference in replaced_settings(old, new) if difference.path not in NO_SETTINGS]
 
 
-def _partners(before: Sequence[Entry], after: Sequence[Entry]) -> list[tuple[Entry, Entry]]:
-    """An old and a new run for each variant and matrix point that both groups have, or for the only point of each."""
-    old = {_point(entry): entry for entry in before}
-    new = {_point(entry): entry for entry in after}
-    pairs = [(old[point], new[point]) for point in new if point in old]
-    if not pairs and len(old) == len(new) == 1:
-        return [(before[0], after[0])]
-    return pairs
+def _partners(before: Sequence[Entry], after: Sequence[Entry]) -> list[tuple[_Hashes, _Hashes]]:
+    """The old and the new settings at each point that both groups have, on the axes that they share.
+
+    The variant is an axis too. Groups that share no axis, such as a sweep and a plain run, are compared as wholes.
+    """
+    shared: list[str] = []
+    for axis in _values_by_axis([*after, *before]):
+        axes = [*shared, axis]
+        if _settings_by_point(before, axes).keys() & _settings_by_point(after, axes).keys():
+            shared = axes
+    old, new = _settings_by_point(before, shared), _settings_by_point(after, shared)
+    return [(old[point], new[point]) for point in new if point in old]
+
+
+def _settings_by_point(group: Sequence[Entry], axes: Sequence[str]) -> dict[str, _Hashes]:
+    hashes: dict[str, set[str]] = {}
+    for entry in group:
+        coordinates = _coordinates(entry)
+        hashes.setdefault(repr([coordinates.get(axis) for axis in axes]), set()).add(entry.settings)
+    return {point: tuple(sorted(of_point)) for point, of_point in hashes.items()}
 
 
 def _coordinates(entry: Entry) -> dict[str, Any]:

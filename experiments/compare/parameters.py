@@ -13,6 +13,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.enough_clients import enough_clients
 from splitbrain.experiments.define.plan.parameters import default_parameters_of, parameters_of
+from splitbrain.experiments.define.plan.setting_texts import LATENCY, latency_text
 from splitbrain.experiments.define.spec.client_pools import pool_shares
 from splitbrain.experiments.results.store import StoredRun
 
@@ -54,6 +55,39 @@ def _differences_of_kind(kind: Kind, sides: Mapping[str, Sequence[StoredRun]]) -
             part = _part_of(path)
             if part is None or part in common_parts:
                 yield Difference(path=path, kind=kind, values=values)
+
+
+def replaced_settings(before: Sequence[StoredRun], after: Sequence[StoredRun]) -> tuple[Difference, ...]:
+    """The settings in which no run before (side `a`) has the value of any run after (side `b`).
+
+    So a setting that a sweep varies counts only if all its values are new.
+    """
+    old, new = [_with_places(run) for run in before], [_with_places(run) for run in after]
+    replaced = []
+    for path in dict.fromkeys(path for settings in (*old, *new) for path in settings):
+        old_values, new_values = _distinct_values(path, old), _distinct_values(path, new)
+        if old_values and new_values and not any(value in old_values for value in new_values):
+            values = {"a": _value(old_values), "b": _value(new_values)}
+            replaced.append(Difference(path=path, kind="parameter", values=values))
+    return _without_inherited(replaced, [run.plan for run in (*before, *after)])
+
+
+def _with_places(run: StoredRun) -> dict[str, Any]:
+    """A run's parameters, with its latency as one text, and its regions in their order."""
+    cluster = run.plan.cluster
+    regions = ",".join(dict.fromkeys(cluster.regions))
+    return parameters(run) | {LATENCY: latency_text(cluster.latency), "cluster.regions": regions}
+
+
+def _distinct_values(path: str, of_each_run: Sequence[Mapping[str, Any]]) -> list[Any]:
+    """The values of a setting in the runs that have its system or workload."""
+    part = _part_of(path)
+    values = []
+    for settings in of_each_run:
+        has_part = part is None or path in settings or part in map(_part_of, settings)
+        if has_part and settings.get(path) not in values:
+            values.append(settings.get(path))
+    return values
 
 
 def _without_inherited(differing: Sequence[Difference], plans: Sequence[Plan]) -> tuple[Difference, ...]:
