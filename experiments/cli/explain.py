@@ -17,14 +17,15 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import screen_width
 from splitbrain.experiments.text.near_words import comes_near
 from splitbrain.experiments.tools.learn.claims.terms import explained
-from splitbrain.experiments.views.reference import glossary
+from splitbrain.experiments.views.reference import column_titles, glossary
+from splitbrain.experiments.views.reference.column_terms import COLUMNS
 from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, plain_table
 
 MOST_SHOWN = 3  # experiments that use a name
 
 
 @click.command
-@click.argument("term")
+@click.argument("term", metavar="TERM", nargs=-1, required=True, callback=lambda _, __, words: " ".join(words))
 @answering
 def explain(term: str) -> Answer:
     """Explain a word: a fault, a system, a checker, a metric, a column of a table, a key of the file, ...
@@ -34,17 +35,17 @@ def explain(term: str) -> Answer:
     splitbrain explain latency_p99_ms
     splitbrain explain availability
     splitbrain explain linearizable
-    splitbrain explain unanswered
+    splitbrain explain no answers
     """
     term = WORKLOAD_ALIASES.get(term, term)
-    entries = explained(term) or glossary.find(term)
+    entries = explained(term) or column_titles.find(term)
     if not entries and "." in term:  # a path, as --set takes it
         entries = glossary.find(term.rpartition(".")[2])
     if not entries:
-        entries = next(filter(None, map(glossary.find, glossary.inflections(term))), [])
+        entries = next(filter(None, map(column_titles.find, glossary.inflections(term))), [])
         term = entries[0].name if entries else term
     if not entries:
-        near = comes_near(term, glossary.names())
+        near = comes_near(term, [*glossary.names(), *COLUMNS])
         advice = f"did you mean {' or '.join(near)}?"
         if not near:  # the first few of a thousand names are no help
             advice = "`splitbrain list terms` and `splitbrain list keys` show the words that are explained"

@@ -329,7 +329,7 @@ def find(name: str) -> list[Term]:
     """All glossary entries with this name, and then the metric that has it as its title."""
     if name == LIKE:
         return [*keys([name]), *products()]
-    spellings = {name, named(name)}
+    spellings = {name, named(name), name.replace(" ", "_")}
     entries = [term for what, terms in LISTS.items() if what not in LATE for term in terms(spellings)]
     if not entries or not spellings.isdisjoint(KEYS_TOO):
         entries = [*keys(spellings), *entries] if name in _KEYS_FIRST else [*entries, *keys(spellings)]

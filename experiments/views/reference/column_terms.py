@@ -1,0 +1,86 @@
+"""The columns of comparisons and pages, for `splitbrain explain TITLE`. `column_titles.py` looks them up."""
+
+COLUMNS = {
+    # the blocks, and the table of designs
+    "no-answers": (
+        "The time in which some users got no answer at all. Their outages are added up, and the value is that of the "
+        "users who had the most. `>` means that the run ended first."
+    ),
+    "worst-region": "The longest single outage that the clients of any one region saw.",
+    "usual-latency": "The median latency of each group of users without a fault.",
+    "others": "The groups of users that the columns beside it don't name.",
+    "without-a-fault": "The values of the time before the first fault, or of the scenario that has none.",
+    "failed-requests": "The number of requests that got no answer. Tables without deliveries call it `failed`.",
+    "failed-deliveries": "The number of messages or events that did not reach their receiver in time.",
+    "refused": "Requests that a service turned away: their number in a block, and their share of a whole run.",
+    "slow": "The share of all requests that were answered, but much later than without a fault.",
+    "slowest": "The longest latency of the slow requests and deliveries. `>` means that others waited out an outage.",
+    "slowest-answer": "The longest latency among the slow requests. `>` means that others waited out an outage.",
+    "slowest-delivery": "The longest time that one of the slow deliveries took to reach its receiver.",
+    "lowest-throughput": "The rate of a closed loop while it was harmed, and how long that lasted.",
+    "mean-rate": "The throughput of a closed loop over the whole time of the fault.",
+    "time-served": "The share of a closed loop's time in which its clients were served, and not kept waiting.",
+    "lowest-time-served": "The `time served` of a design in its worst scenario.",
+    "lowest-availability": "The share of requests that a design answered in its worst scenario.",
+    "leader": "The time without a leader under a fault, and whether it ended with a new one.",
+    "command": "What became of a step's command, such as a change of members: whether it was done, and how soon.",
+    "lost": "The number of writes or other items that were acknowledged, and are missing at the end.",
+    "lost-later": "The part of the lost items that was acknowledged under this step.",
+    "overwritten": "The number of acknowledged writes that a concurrent write replaced, because the last write wins.",
+    "doubled": "The number of items that took effect more than once.",
+    "worst-at": "The place at which a scenario's fault harmed this design most. The row has the values of that place.",
+    "worst-run": "The loss, the failures or the outage of a seed that is far worse than the median.",
+    "worst-seed": "The value of the worst seed, where it is worse than the median by a change that matters.",
+    "seeds": "The number of seeds that a design ran with. Its values are the medians over them.",
+    "check": "Whether a design passes a check. JSON and data frames have the share of runs that fail: 1.0 if all do.",
+    "expectations": "Whether a design meets the lines under `expect`. In JSON it is the share of runs that miss one.",
+    "not-tested": "The faults of the steps that tested nothing in some run, for example because they hit nobody.",
+    "not-done": "The steps whose command was refused, or did not finish, in some run.",
+    "outcome": (
+        "How a design compares with the baseline: better, worse, trade-off (`trade` in JSON), different, same, "
+        "identical, or undecided if the runs can't tell."
+    ),
+    "point": "The variant or matrix point of a row, if the sides share several.",
+    # the groups of users in a comparison
+    "by-users": "Each row is about the clients of one region and workload that call one function.",
+    "share-served": (
+        "The share of requests that were answered at most `late_margin` later than usual. In a closed loop it is the "
+        "share of the clients' time."
+    ),
+    "share-answered": "The share of requests that were answered before their timeout, however late.",
+    "share-refused": "The share of requests that a service turned away.",
+    "share-failed": "The share of requests that got no answer, without those that were refused.",
+    "outages-of-the-cluster": "The time that the cluster itself was out, which the clients' timeouts may hide.",
+    "outage-at-the-end": "The time without answers that lasts until the run ends.",
+    "change-of-median": "By how much the median over a side's seeds differs from that of the baseline.",
+    # other tables
+    "overall": "The values of the whole measured time, for all clients together.",
+    "started": "When the run or the group began.",
+    "version": "The version of the feature that this machine has.",
+    "published": "The value that the text gives for this sum.",
+    "from,-to": "The round trip from the region of the row to the region of the column.",
+}
+"""By the title, written with dashes. A title may be a term, a key or a metric too; `explain` then shows all."""
+
+SYNONYMS = {
+    "no_answers_ms": "no answers",
+    "time_served_share": "time served",
+    "served_share": "share served",
+    "refused_share": "refused",
+    "slow_share": "slow",
+    "lowest_ops_s": "lowest throughput",
+    "trade": "trade-off",
+    "95% interval of mean change": "95% interval",
+    "published, for the file's inputs": "published",
+}
+"""The names that columns have in JSON and data frames, and longer titles, each with the title that is explained."""
+
+OUTAGE_NAMES = ("no-answers", "longest_outage_ms", "worst-region", "downtime_ms", "downtime")
+OUTAGES = """Four values measure outages, and they differ for the same run.
+
+| value | whose | what counts | several outages |
+|---|---|---|---|
+| no answers | the users who had the most | time in which they got no answer at all | are added up |
+| longest_outage_ms | all clients together | time in which nobody got an answer | the longest counts |
+| worst region | the clients of the worst region | time in which none of them got an answer | the longest counts |
+| downtime_ms | the worst-hit users | time, weighted by its share of failed or late requests | are added up |"""
