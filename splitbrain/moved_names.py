@@ -854,6 +854,7 @@ RENAMED = {
     "experiments.results.store.recorded.seal": "finalise",
     "experiments.results.store.recorded.seal_growing": "finalise_growing",
     "experiments.results.store.seal": "finalise",
+    "experiments.results.store.timeline.Users": "UserTimeline",
     "experiments.tools.learn.teaching.answer.place_of_answer": "answer_path",
     "experiments.tools.learn.teaching.obfuscation.sealed": "obfuscated",
     "experiments.tools.learn.teaching.obfuscation.sealed_mutant": "obfuscated_mutant",

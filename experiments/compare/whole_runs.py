@@ -23,6 +23,7 @@ from splitbrain.experiments.results.overview.readings import P50, STALE, THROUGH
 
 OUTCOME = "outcome"
 WORST_SEED = "worst seed"
+OUTCOME_TEXTS = {"trade": "trade-off"}  # where screens have another word than the JSON
 OUTCOME_STYLES: Mapping[str, Style] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
 # By the name of a block's group, that of the table's column on the same thing.
 COUNTERPARTS = {USUAL_LATENCY: P50, USUAL_THROUGHPUT: THROUGHPUT, failures.NO_ANSWERS: NO_ANSWERS, STALE_READS: STALE}
@@ -114,7 +115,8 @@ def _results(table: DesignTable, kind: str) -> Iterator[Group]:
 
 def _outcomes(table: DesignTable) -> Iterator[Group]:
     if table.has_outcomes:
-        entries = (Entry(row.outcome, style=OUTCOME_STYLES.get(row.outcome, "")) for row in table.rows)
+        outcomes = (row.outcome for row in table.rows)
+        entries = (Entry(OUTCOME_TEXTS.get(word, word), style=OUTCOME_STYLES.get(word, "")) for word in outcomes)
         yield single_column(OUTCOME, OUTCOME, entries)
 
 
