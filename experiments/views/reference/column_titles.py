@@ -15,6 +15,7 @@ COMPOSED_TITLES = {
     r"leader of .+": ("leader",),
     r".+s (lost|overwritten|doubled)": (r"\1",),
     r".+s (acknowledged here, and )?lost later": ("lost later",),
+    r"([\w.]+)/([\w./]+)": (r"\1", r"\2"),  # the settings whose values name the rows
     r"not tested or not done": ("not tested", "not done"),
 }
 """The patterns of titles that have a variable part, each with the titles that explain it."""

@@ -94,7 +94,13 @@ def test_each_title_that_the_code_gives_a_column_is_explained():
 def test_each_title_in_the_data_of_tables_is_explained():
     titles = [*SHORT_TITLES.values(), *OF_ALL_LOOPS.values(), *OF_CLOSED_LOOPS.values(), *CHANGE_HEADS]
     titles += [measure.title for measure in MEASURES]
-    titles += [statistic_name(5), title_of(WORST_OUTAGE), "not tested or not done", "lowest availability"]
+    titles += [
+        statistic_name(5),
+        title_of(WORST_OUTAGE),
+        "not tested or not done",
+        "lowest availability",
+        "nodes/fsync",
+    ]
     assert unknown(titles) == []
 
 
