@@ -20,6 +20,7 @@ from splitbrain.experiments.compare.named import is_baseline_chosen, select_side
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.results.store.filters import NO_FILTER
 from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.file_endings import check_ending
 from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.terminal.output import (
     NOT_OK,
@@ -84,6 +85,7 @@ def compare(
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
     splitbrain compare --group-by variant
     """
+    check_ending(junit_file, "junit", option="--junit")
     filters = filter_in(shown)
     is_bare = not names and filters == NO_FILTER
     sides, lost = select_sides(

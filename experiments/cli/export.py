@@ -19,6 +19,7 @@ from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError, write
 from splitbrain.experiments.results.store.views import VIEWS
 from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.file_endings import check_ending
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters.files import write_lines, writing
 from splitbrain.experiments.views.terminal.omissions import Omissions
@@ -66,6 +67,8 @@ def export(
     splitbrain export --since 7d --to csv --table runs --out runs.csv
     splitbrain export --since 7d --to csv --table designs --out designs.csv
     """
+    if to in FORMS or to in WRITERS:
+        check_ending(out, to, option="--out")
     filters, baseline, metrics = filter_in(wanted), wanted.get("baseline"), wanted.get("metrics", ())
     if (baseline or metrics) and table != DESIGNS:
         raise BadRequest(f"--baseline and --metric go with --table {DESIGNS}")

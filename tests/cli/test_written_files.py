@@ -15,12 +15,12 @@ from splitbrain.experiments.results.store import query
 
 STALE_READ = "client,f,value,call,return\n1,write,1,1,2\n1,write,2,3,4\n2,read,1,5,6\n"
 COMMANDS = [
-    *(f"export @last --to {form} --out out.yaml" for form in ("edn", "jsonl", "csv", "parquet")),
-    "report @last -o out.yaml",
-    "compare @last @last~1 --junit out.yaml",
-    "prometheus @last --out out.yaml",
-    "trace @last --out out.yaml",
-    "check ../stale.csv --model register --svg out.yaml",
+    *(f"export @last --to {form} --out out.txt" for form in ("edn", "jsonl", "csv", "parquet")),
+    "report @last -o out.txt",
+    "compare @last @last~1 --junit out.txt",
+    "prometheus @last --out out.txt",
+    "trace @last --out out.txt",
+    "check ../stale.csv --model register --svg out.txt",
     "new out --force",
     "new out --force --services",
 ]
@@ -41,16 +41,18 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     write(tmp_path, STALE_READ, "stale.csv")
     (tmp_path / "here").mkdir()
     monkeypatch.chdir(tmp_path / "here")
-    return write(tmp_path / "here", "old", "out.yaml").parent
+    return write(tmp_path / "here", "old", "out.txt").parent
 
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_full_disk_is_one_error_and_leaves_the_old_file(command: str, store: Path, folder: Path) -> None:
+    name = "out.yaml" if command.startswith("new") else "out.txt"
+    (folder / "out.txt").rename(name)
     with files_of_at_most(100):
         said = splitbrain(*command.split(), "--json", store=store)
-    assert refused(said).endswith("out.yaml can't be written: File too large\n")
+    assert refused(said).endswith(f"{name} can't be written: File too large\n")
     assert said.document["error"] == said.err.strip()
-    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.yaml": "old"}
+    assert {path.name: path.read_text() for path in folder.iterdir()} == {name: "old"}
 
 
 @pytest.mark.parametrize("command", ["run", "sweep"])
@@ -65,11 +67,11 @@ def test_a_run_on_a_full_disk_leaves_no_draft(command: str, store: Path, tmp_pat
 @pytest.mark.parametrize("form", ["edn", "csv"])
 def test_a_pipe_gets_what_a_file_gets(form: str, store: Path, folder: Path) -> None:
     reader, writer = os.pipe()
-    for out in ("out.yaml", f"/dev/fd/{writer}"):
+    for out in ("out.txt", f"/dev/fd/{writer}"):
         assert splitbrain("export", "@last", "--to", form, "--out", out, store=store).code == 0
     os.close(writer)
     with open(reader, "rb") as pipe:
-        assert pipe.read() == (folder / "out.yaml").read_bytes()
+        assert pipe.read() == (folder / "out.txt").read_bytes()
 
 
 def test_two_exports_to_one_file_both_succeed(store: Path, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -78,12 +80,12 @@ def test_two_exports_to_one_file_both_succeed(store: Path, folder: Path, monkeyp
     def with_another_export(*args: Any, **more: Any) -> Any:
         count = answer(*args, **more)
         monkeypatch.setattr(query, "_run_query", answer)
-        assert query.write(store, "SELECT 2 AS n", folder / "out.yaml", form="csv", runs=[]) == 1
+        assert query.write(store, "SELECT 2 AS n", folder / "out.txt", form="csv", runs=[]) == 1
         return count
 
     monkeypatch.setattr(query, "_run_query", with_another_export)
-    assert query.write(store, "SELECT 1 AS n", folder / "out.yaml", form="csv", runs=[]) == 1
-    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.yaml": "n\n1\n"}
+    assert query.write(store, "SELECT 1 AS n", folder / "out.txt", form="csv", runs=[]) == 1
+    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.txt": "n\n1\n"}
 
 
 def test_ctrl_c_ends_a_long_query_and_leaves_the_old_file(
@@ -95,15 +97,15 @@ def test_ctrl_c_ends_a_long_query_and_leaves_the_old_file(
 
     monkeypatch.setattr(query, "wait", ctrl_c)
     endless = "SELECT sum(hash(range)) FROM range(1_000_000_000_000)"
-    assert splitbrain("export", "--to", "csv", "--sql", endless, "--out", "out.yaml", store=store).code == 130
-    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.yaml": "old"}
+    assert splitbrain("export", "--to", "csv", "--sql", endless, "--out", "out.txt", store=store).code == 130
+    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.txt": "old"}
 
 
 def test_a_link_that_came_with_a_run_directs_no_page_elsewhere(store: Path, folder: Path) -> None:
     run = shutil.copytree(next(store.glob("2*")), folder / "run")
-    (run / "report.html").symlink_to(folder / "out.yaml")
+    (run / "report.html").symlink_to(folder / "out.txt")
     assert splitbrain("report", run).code == 0
-    assert ((folder / "out.yaml").read_text(), (run / "report.html").is_symlink()) == ("old", False)
+    assert ((folder / "out.txt").read_text(), (run / "report.html").is_symlink()) == ("old", False)
 
 
 def test_gc_removes_the_drafts_of_killed_processes_and_no_others(store: Path, tmp_path: Path) -> None:

@@ -15,6 +15,7 @@ from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.answers import answered_in
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
+from splitbrain.experiments.text.file_endings import check_ending
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.views.report.axes import Axis, linear_ticks, round_step
 from splitbrain.experiments.views.report.lanes import lanes
@@ -38,7 +39,8 @@ class Plot(NamedTuple):
         return f'<div style="max-width: {WIDTH}px">{self.svg}</div>'
 
     def save(self, path: str | Path) -> None:
-        """Write it as an SVG file."""
+        """Write it as an SVG file. Raises BadRequest for a name with another format's ending, such as `.png`."""
+        check_ending(Path(path), "svg")
         write_output(Path(path), [self.svg.encode()])
 
 
