@@ -23,9 +23,12 @@ SCRIPTS = (
     "spacetime.js",
     "scene.js",
     "theme.js",
+    "snapshot.js",
+    "save_chart.js",
     "run.js",
 )
 """Concatenated in this order into the one script of every page."""
+STYLES = ("style.css", "scene.css", "save_chart.css")
 START = "pages.js"  # the end of that script
 
 
@@ -103,7 +106,7 @@ def document(title: str, body: Child, *, files: Sequence[Path], policy: str) -> 
         h("meta", name="viewport", content="width=device-width, initial-scale=1"),
         h("meta", name="color-scheme", content="light dark"),
         h("title", title),
-        h("style", Markup(_joined(".css", FILES / "style.css", FILES / "scene.css", *files))),
+        h("style", Markup(_joined(".css", *(FILES / name for name in STYLES), *files))),
     )
     return f"<!doctype html>\n{h('html', head, h('body', body, h('script', _script(files))), lang='en')}\n"
 

@@ -37,4 +37,5 @@ document.body.append(tip);
 const theme = themeButton();
 drawPage();
 followAddress(theme);
+saveButtons();
 document.documentElement.dataset.drawn = "yes";

@@ -95,12 +95,12 @@ class Panel {
   drawTimes() {
     const { ticks, step } = roundTicks(...this.view.domain, this.width / 86);
     const grid = svg("g", { class: "grid" }), axis = svg("g", { class: "axis" });
+    const labelClass = this.options.axis ? null : "when-saved"; // a saved chart lacks the axis of its neighbours
     ticks.forEach((tick, index) => {
       const x = this.x(tick);
       grid.append(svg("line", { x1: x, x2: x, y1: 0, y2: this.height }));
-      if (!this.options.axis) return;
       const last = index === ticks.length - 1;
-      axis.append(svg("text", { x, y: this.height + 18, "text-anchor": "middle", text: formatTime(tick, step) + (last ? " s" : "") }));
+      axis.append(svg("text", { class: labelClass, x, y: this.height + 18, "text-anchor": "middle", text: formatTime(tick, step) + (last ? " s" : "") }));
     });
     axis.append(svg("line", { x1: 0, x2: this.width, y1: this.height, y2: this.height }));
     this.inner.prepend(grid);
