@@ -241,7 +241,7 @@ def load_runs(
         experiment: only its runs. This, `variant`, `fabric`, `group`, `state`, `tag` and `ok` are the filters of
             `splitbrain list`.
         since: only runs since then, such as "7d" or "2026-11-25".
-        where: only runs that fit this condition, such as "cluster.fsync>=5ms AND availability < 0.99".
+        where: only runs that fit this condition, as for `--where`: "cluster.fsync>=5ms AND availability < 99%".
 
     Raises:
         BadRequest: a filter is wrong, or no run matches.

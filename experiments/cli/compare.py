@@ -17,6 +17,7 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.more_seeds import Options
 from splitbrain.experiments.compare.named import is_baseline_chosen, select_sides
+from splitbrain.experiments.compare.sides import NewestRuns
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.results.store.filters import NO_FILTER
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -93,7 +94,9 @@ def compare(
     )
     if len(sides) == 1 and filters != NO_FILTER:
         group = sides[0].runs[-1].origin.group
-        raise BadRequest(f"the runs that match are all of one design; see it with `splitbrain show {group}`")
+        others = sides[0].runs.filtered_out if isinstance(sides[0].runs, NewestRuns) else 0
+        part = f", but only {len(sides[0].runs)} of its {len(sides[0].runs) + others} runs" if others else ""
+        raise BadRequest(f"the runs that match are all of one design{part}; see it with `splitbrain show {group}`")
     if len(sides) == 1 and is_bare and group_by is None and not lost:
         raise nothing_to_compare(store, sides[0].runs[0])
     full, requested = shown.get("full", False), bool(shown["metrics"] or shown["every"] or shown["labels"])

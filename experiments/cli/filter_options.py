@@ -21,9 +21,9 @@ _OPTIONS = (
     click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25."),
     click.option(
         "--where",
-        metavar="SQL",
-        help="Only runs that fit this condition on settings, such as 'cluster.fsync>=5ms', or on the columns that "
-        "`splitbrain sql` lists.",
+        metavar="CONDITION",
+        help="Only runs that fit this condition of expectations, settings and SQL, such as "
+        "'availability > 99% AND latency_p99_ms[op=write] < 200ms AND cluster.fsync >= 5ms'.",
     ),
 )
 

@@ -73,7 +73,7 @@ def list_runs(
     \b
     splitbrain list --not-ok
     splitbrain list --sort -latency_p99_ms --limit 10
-    splitbrain list --where "availability < 0.99 AND fabric = 'ray'"
+    splitbrain list --where "latency_p99_ms[op=write] < 200ms AND fabric = 'ray'"
     splitbrain list --where 'cluster.fsync>=5ms' --sort system.raft.election_timeout
     splitbrain list groups
     splitbrain list faults

@@ -64,6 +64,7 @@ class DesignRow(NamedTuple):
     verdict: SideVerdict | None  # None for the baseline
     not_run: Sequence[str]  # the titles of the failures that only other rows ran under
     is_spared: bool  # whether the baseline ran under a failure that this row did not
+    kept_of: tuple[int, int] = (0, 0)  # how many runs of its side the filters kept, and of how many
 
     @property
     def outcome(self) -> str:
@@ -113,7 +114,8 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
 
     rows = []
     for index in names.order:
-        letter = comparison.sides[index].letter
+        side = comparison.sides[index]
+        letter = side.letter
         if letter not in point.runs_by_letter:
             continue
         row = DesignRow(
@@ -127,6 +129,7 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
             verdict=verdicts.get(letter),
             not_run=[title for name, title in all_failures.items() if name not in failures[letter]],
             is_spared=any(name not in failures[letter] for name in failures["a"]),
+            kept_of=(len(side.runs), len(side.runs) + side.filtered_out),
         )
         rows.append(row)
     return rows

@@ -5,13 +5,13 @@ side each. The runs of a single name are *split* into sides: by design (variant 
 The first side is the baseline.
 """
 
-from collections import defaultdict
 from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from splitbrain.experiments.compare.filtered_out import with_filtered_out
 from splitbrain.experiments.compare.parameters import parameters
-from splitbrain.experiments.compare.sides import NewestRuns, Runs, by_design, by_point, grouped, seeds_text
+from splitbrain.experiments.compare.sides import NewestRuns, Runs, by_design, by_point, grouped
 from splitbrain.experiments.compare.split import split_runs, with_partners, with_settings_as_axes
 from splitbrain.experiments.compare.tagged import has_tag, newest
 from splitbrain.experiments.compare.titles import name_sides
@@ -20,7 +20,6 @@ from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.define.spec.problem import dotted_path
 from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
-from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.naming import name_of_previous
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -63,7 +62,8 @@ def select_sides(
         sides = sides_named(store, filtered, group_by=None, baseline=baseline)
     else:
         sides = sides_of_runs(store, runs, baseline=baseline)
-    return Selected(_with_notes_on_dropped_seeds(store, sides, runs), lost_runs(runs))
+    texts = [name for name in names if isinstance(name, str)]
+    return Selected(with_filtered_out(store, sides, runs, filters=filters, names=texts), lost_runs(runs))
 
 
 def is_baseline_chosen(
@@ -98,37 +98,6 @@ def _grouped_by_setting(store: Path, runs: Sequence[StoredRun], path: str, basel
         note = f"{counted(len(designs) - len(partnered), 'design')} from which no other differs in {path} alone"
         first = first._replace(runs=NewestRuns(first.runs, left_out=[note]))
     return [first, *others]
-
-
-def _with_notes_on_dropped_seeds(store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun]) -> list[Runs]:
-    """The sides, each with a note on the seeds that the filters took from it.
-
-    A filter on a result, such as a metric, keeps only the seeds that went one way, which biases the side's values.
-    """
-    dropped_by_folder = _dropped_seeds_by_folder(store, selected)
-    noted_sides = []
-    for name, runs in sides:
-        dropped_seeds: set[int] = set()
-        for run in runs:
-            dropped_seeds |= dropped_by_folder.get(run.path.name, set())
-        dropped_seeds -= {run.plan.seed for run in runs}
-        left_out = list(runs.left_out) if isinstance(runs, NewestRuns) else []
-        if dropped_seeds:
-            seeds = seeds_text(sorted(dropped_seeds))
-            left_out.append(f"{seeds}, by the filters; its values are those of the other seeds")
-        noted_sides.append(Runs(name, NewestRuns(runs, left_out)))
-    return noted_sides
-
-
-def _dropped_seeds_by_folder(store: Path, selected: Sequence[StoredRun]) -> dict[str, set[int]]:
-    """By a run's folder, the seeds of the complete runs with the same group and settings that are not selected."""
-    selected_folders = {run.path.name for run in selected}
-    stored = list(entries(store))
-    dropped: defaultdict[tuple[str, str], set[int]] = defaultdict(set)
-    for entry in stored:
-        if entry.state == "complete" and entry.folder not in selected_folders:
-            dropped[entry.group, entry.settings].add(entry.seed)
-    return {entry.folder: dropped[entry.group, entry.settings] for entry in stored}
 
 
 def sides_of_runs(store: Path, runs: Sequence[StoredRun], *, baseline: str | None = None) -> list[Runs]:

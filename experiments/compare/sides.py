@@ -40,6 +40,7 @@ class Side(msgspec.Struct, frozen=True, kw_only=True):
     too_small: int = 0  # runs on a machine that was too small
     title: str = ""  # the name that is displayed instead of the letter: see `titles.py`
     harms: tuple[Harm, ...] = ()  # what its faults added: those of the typical run, and the grave or unknown of any
+    filtered_out: int = 0  # runs of its design that the filters left out
 
 
 class Runs(NamedTuple):
@@ -52,9 +53,10 @@ class Runs(NamedTuple):
 class NewestRuns(list[StoredRun]):
     """Runs without the superseded ones. The list carries the reasons, since programs unpack a side as a pair."""
 
-    def __init__(self, runs: Iterable[StoredRun], left_out: Iterable[str]) -> None:
+    def __init__(self, runs: Iterable[StoredRun], left_out: Iterable[str], *, filtered_out: int = 0) -> None:
         super().__init__(runs)
         self.left_out = tuple(left_out)
+        self.filtered_out = filtered_out
 
 
 class ComparableSide(NamedTuple):
@@ -119,6 +121,7 @@ def _ready(letter: str, given: Runs) -> ComparableSide:
         seeds=tuple(run.plan.seed for run in kept),
         left_out=tuple(left_out),
         too_small=sum(run.summary is not None and run.summary.too_small for run in kept),
+        filtered_out=given.runs.filtered_out if isinstance(given.runs, NewestRuns) else 0,
     )
     return ComparableSide(side, kept)
 

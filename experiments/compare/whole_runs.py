@@ -24,6 +24,7 @@ from splitbrain.experiments.results.overview.readings import P50, STALE, THROUGH
 OUTCOME = "outcome"
 WORST_SEED = "worst seed"
 OUTCOME_TEXTS = {"trade": "trade-off"}  # where screens have another word than the JSON
+RUNS_KEPT = "runs kept"
 OUTCOME_STYLES: Mapping[str, Style] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
 # By the name of a block's group, that of the table's column on the same thing.
 COUNTERPARTS = {USUAL_LATENCY: P50, USUAL_THROUGHPUT: THROUGHPUT, failures.NO_ANSWERS: NO_ANSWERS, STALE_READS: STALE}
@@ -41,6 +42,7 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
     if calm:
         main_groups = _with_calm(main_groups, calm.groups, named={column.name for column in columns if column.is_named})
         columns = [column for column in columns if any(group.name == column.name for group in main_groups)]
+    main_groups = [*_runs_kept(table), *main_groups]
     corner, names = table.short_names
     designs = [f"{row.point}: {name}" if row.point else name for row, name in zip(table.rows, names, strict=True)]
     return Block(
@@ -54,6 +56,14 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
         merges_rows=False,
         together=0 if calm else len(main_groups),
     )
+
+
+def _runs_kept(table: DesignTable) -> Iterator[Group]:
+    """How many runs of each design the filters kept, if some design lost any."""
+    counts = [row.kept_of for row in table.rows]
+    if any(kept < total for kept, total in counts):
+        entries = (Entry(f"{kept} of {total}", kept, "unsure" if kept < total else "") for kept, total in counts)
+        yield single_column(RUNS_KEPT, RUNS_KEPT, entries)
 
 
 def _measured_groups(columns: Sequence[DesignColumn]) -> Iterator[Group]:

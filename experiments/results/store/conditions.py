@@ -1,133 +1,132 @@
-"""The condition of `--where`: SQL on the table `runs`, which may also compare settings, as in `cluster.fsync>=5ms`.
+"""The condition of `--where` and of the UI's filter: expectations, comparisons of settings and SQL on the table `runs`.
 
-A condition that DuckDB accepts is only SQL. In any other, each comparison of a setting is decided here, and a column
-with its results takes its place. So no setting's value is ever read as SQL.
+DuckDB evaluates the whole condition. Before that, each term that is not SQL is decided for every run, and a column
+with the results takes its place. A result may be unknown, which NOT leaves unknown, as in SQL.
 """
 
-import operator
-import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
 from pathlib import Path
+from typing import TypeAlias
 
-from splitbrain.experiments.define.spec.amounts import amount_of, size_order
-from splitbrain.experiments.define.spec.problem import dotted_path
-from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.results.store.listed_plans import ListedPlans, no_such_name
-from splitbrain.experiments.results.store.query import Flags, QueryError, query
-from splitbrain.experiments.results.store.views import RUNS, VIEWS
-from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.near_words import there_are
-
-_QUOTED = r"""'(?:[^']|'')*'|"(?:[^"]|"")*["]"""
-_NAME = re.compile(
-    rf"{_QUOTED}|--[^\n]*|/\*.*?(?:\*/|$)|(?<![\w.])(?P<name>[A-Za-z_]\w*(?:\.\w+(?:-\w+)*|\[\d+\])*)", re.DOTALL
+from splitbrain.experiments.measure import expect
+from splitbrain.experiments.results.store.condition_terms import Term, check_structure, terms_of, with_terms_replaced
+from splitbrain.experiments.results.store.expectation_terms import (
+    ExpectationJudge,
+    is_also_sql,
+    parse_term,
+    why_of_group,
 )
-"""A name, or else a text or a comment, in which nothing is a name."""
-_COMPARISON = re.compile(rf"""\s*(?P<sign><=|>=|<>|!=|==?|<|>)\s*(?P<value>{_QUOTED}|[^\s()'"<>=]+)""")
+from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.listed_plans import ListedPlans
+from splitbrain.experiments.results.store.query import Flags, QueryError, query
+from splitbrain.experiments.results.store.setting_terms import with_flags
+from splitbrain.experiments.results.store.term_errors import why_not_sql, why_refused
+from splitbrain.experiments.results.store.views import RUNS
+from splitbrain.experiments.text.bad_request import BadRequest
 
-EQUAL = ("=", "==")
-ORDERS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+Results: TypeAlias = Mapping[str, bool | None]  # of a term, by folder
+Shorthand: TypeAlias = Callable[[str], Results | None]
 
 
 def folders_where(store: Path, candidates: Sequence[Entry], condition: str) -> set[str]:
-    """The folders of the runs that match a condition. Raises BadRequest if it is wrong."""
+    """The folders of the runs that match `--where`. Raises BadRequest if it is wrong."""
     try:
-        try:
-            return _folders(store, candidates, condition, {})
-        except QueryError:
-            return _folders_by_settings(store, candidates, condition)
-    except (QueryError, BadRequest) as error:
+        return Conditions(store, candidates).folders(condition)
+    except BadRequest as error:
         raise BadRequest(f"--where {condition}: {error}") from error
 
 
-def _folders(store: Path, candidates: Sequence[Entry], sql: str, flags: Flags) -> set[str]:
-    found = query(store, f"SELECT folder FROM runs WHERE ({sql}\n)", runs=candidates, flags=flags)
-    return {folder for (folder,) in found.rows}
+class Conditions:
+    """Evaluates conditions on some runs of a store."""
 
+    def __init__(self, store: Path, candidates: Sequence[Entry], shorthand: Shorthand = lambda _: None) -> None:
+        """
+        Args:
+            shorthand: decides a term that `--where` would refuse, raises BadRequest, or returns None to refuse it too.
+        """
+        self.store = store
+        self.candidates = candidates
+        self.shorthand = shorthand
+        self.metrics = dict.fromkeys(metric for entry in candidates for metric in entry.metrics)
+        self.columns = dict.fromkeys((*RUNS, *self.metrics))
+        self.judge = ExpectationJudge(store, candidates)
 
-def _folders_by_settings(store: Path, candidates: Sequence[Entry], condition: str) -> set[str]:
-    plans = ListedPlans(store)
-    settings = {entry.folder: plans.settings(entry) for entry in candidates}
-    distinct = {entry.setup: settings[entry.folder] for entry in candidates}
-    columns = dict.fromkeys((*RUNS, *(metric for entry in candidates for metric in entry.metrics)))
-    paths = dict.fromkeys(path for of_run in distinct.values() for path in of_run if path not in columns)
-    sql, flags = _with_flags(condition, settings, paths)
-    try:
-        return _folders(store, candidates, sql, flags)
-    except QueryError as error:
-        _check_names(sql, str(error), columns, paths)
-        raise
+    def folders(self, condition: str) -> set[str]:
+        """The folders of the runs that match. Raises BadRequest with the wrong term and the remedy."""
+        terms = terms_of(condition)
+        decided = self._decide(condition, terms, self._as_expectation)
+        try:
+            return self._folders(condition, decided)
+        except (QueryError, BadRequest):
+            check_structure(condition)
+        # Only now is each term tried by itself, since that takes a query for each.
+        decided |= self._decide(condition, [term for term in terms if term not in decided], self._unless_accepted)
+        try:
+            return self._folders(condition, decided)
+        except QueryError as error:
+            raise BadRequest(why_not_sql(condition, error)) from error
 
+    def _decide(self, condition: str, terms: Sequence[Term], results_of: Shorthand) -> dict[Term, Results]:
+        decided = {}
+        for term in terms:
+            try:
+                results = results_of(term.text)
+            except BadRequest as error:
+                if term.text == condition.strip():
+                    raise
+                raise BadRequest(f"in `{term.text}`: {error}") from error
+            if results is not None:
+                decided[term] = results
+        return decided
 
-def _with_flags(condition: str, settings: Mapping[str, Mapping[str, str]], paths: Collection[str]) -> tuple[str, Flags]:
-    """The condition with a column in place of each comparison of a setting, and these columns."""
-    sql, flags = "", dict[str, dict[str, bool | None]]()
-    copied = position = 0
-    while token := _NAME.search(condition, position):
-        position, path = token.end(), dotted_path(token["name"] or "")
-        if path in paths and (comparison := _COMPARISON.match(condition, position)):
-            values = {folder: of_run[path] for folder, of_run in settings.items() if path in of_run}
-            results = _results(path, dict.fromkeys(values.values()), comparison["sign"], _unquoted(comparison["value"]))
-            column = f"setting {len(flags) + 1}"
-            flags[column] = {folder: results[value] for folder, value in values.items()}
-            sql += f'{condition[copied : token.start()]}"{column}"'
-            copied = position = comparison.end()
-    return sql + condition[copied:], flags
+    def _as_expectation(self, term: str) -> Results | None:
+        """None if the term is no expectation, or was SQL or a setting before conditions took expectations."""
+        try:
+            line = parse_term(term, self.metrics)
+        except expect.MalformedExpectation:
+            return None
+        if line.share is not None:
+            raise BadRequest(why_of_group(line))
+        if line.of_group or is_also_sql(line, self.columns):  # the dot in `runs.availability` follows no variant
+            return None
+        if any(reference.name not in self.columns and reference.name in self._paths for reference in line.references):
+            return None
+        return self.judge.results(line)
 
+    def _unless_accepted(self, term: str) -> Results | None:
+        """None for SQL or a setting, and else the results of the shorthand. Raises BadRequest if that has none."""
+        try:
+            self._folders(term, {})
+        except QueryError as error:
+            if (results := self.shorthand(term)) is None:
+                raise BadRequest(why_refused(term, error, self.columns, self._paths)) from error
+            return results
+        return None
 
-def _unquoted(value: str) -> str:
-    quote = value[0]
-    return value[1:-1].replace(2 * quote, quote) if quote in "'\"" else value
+    def _folders(self, condition: str, decided: Mapping[Term, Results]) -> set[str]:
+        """Raises QueryError, or BadRequest for a wrong comparison of a setting."""
+        columns = {term: f"term {number}" for number, term in enumerate(decided, 1)}
+        sql = with_terms_replaced(condition, {term: f'"{column}"' for term, column in columns.items()})
+        flags = {column: decided[term] for term, column in columns.items()}
+        try:
+            return self._query(sql, flags)
+        except QueryError:
+            with_settings, flags_of_settings = with_flags(sql, self._settings, self._paths)
+            if not flags_of_settings:
+                raise
+        return self._query(with_settings, {**flags, **flags_of_settings})
 
+    def _query(self, sql: str, flags: Flags) -> set[str]:
+        found = query(self.store, f"SELECT folder FROM runs WHERE ({sql}\n)", runs=self.candidates, flags=flags)
+        return {folder for (folder,) in found.rows}
 
-def _results(path: str, values: Collection[str], sign: str, wanted: str) -> dict[str, bool | None]:
-    """The result of a comparison for each value of a setting. One that has no size is neither larger nor smaller."""
-    if wanted.lower() in ("true", "false"):
-        wanted = wanted.lower()
-    sizes = {value: _size(value) for value in values if _are_alike(value, wanted)}
-    if sign in ORDERS and not _kinds(wanted):
-        raise BadRequest(f"{sign} compares amounts, and {wanted} is none; write = or !=")
-    if _kinds(wanted) and not sizes and (amounts := [value for value in values if _kinds(value)]):
-        raise BadRequest(
-            f"{wanted} has another unit than the values of {path}; {there_are(sorted(amounts, key=size_order))}"
-        )
-    if sign in ORDERS:
-        return {value: ORDERS[sign](sizes[value], _size(wanted)) if value in sizes else None for value in values}
-    equal = {wanted, *(value for value, size in sizes.items() if size == _size(wanted))}
-    return {value: value in equal if sign in EQUAL else value not in equal for value in values}
+    @cached_property
+    def _settings(self) -> dict[str, dict[str, str]]:
+        plans = ListedPlans(self.store)
+        return {entry.folder: plans.settings(entry) for entry in self.candidates if not entry.problem}
 
-
-def _kinds(text: str) -> set[str]:
-    """The kinds of amount at the ends of a range, or that of one amount; none for any other text."""
-    amounts = [amount_of(end) for end in text.split("..")]
-    return {amount[0] for amount in amounts if amount} if all(amounts) else set()
-
-
-def _are_alike(value: str, wanted: str) -> bool:
-    """Whether both are amounts of one kind. Zero needs no unit."""
-    if not _kinds(value) or not _kinds(wanted):
-        return False
-    return _kinds(value) == _kinds(wanted) or "0" in (value, wanted)
-
-
-def _size(text: str) -> tuple[float, ...]:
-    """Rounded, since 99.9% and 0.999 differ in their last bit."""
-    return tuple(float(f"{number:.14g}") for number in size_order(text))
-
-
-def _check_names(sql: str, error: str, columns: Collection[str], paths: Collection[str]) -> None:
-    """Raise BadRequest if SQL that DuckDB refused has a misused or unknown name."""
-    has_subquery = re.search(r"\bselect\b", sql, re.IGNORECASE)
-    roots, ends = {path.split(".")[0] for path in paths}, {path.split(".")[-1] for path in paths}
-    for token in _NAME.finditer(sql):
-        name = dotted_path(token["name"] or "")
-        root, dot, _ = name.partition(".")
-        if not name or root.lower() in columns or root in columns or root.lower() in VIEWS:
-            continue
-        if has_subquery and not (dot and root in roots):  # it may be a column of another table
-            continue
-        is_unbound = error.startswith("Binder Error") and f'"{name}"' in error.splitlines()[0]
-        if name in paths and (dot or is_unbound):
-            raise BadRequest(f"compare {name} with a value, by =, !=, <, <=, > or >=")
-        if dot or is_unbound or (name in ends and _COMPARISON.match(sql, token.end())):
-            raise BadRequest(no_such_name(name, columns, paths))
+    @cached_property
+    def _paths(self) -> dict[str, None]:
+        distinct = {entry.setup: self._settings[entry.folder] for entry in self.candidates if not entry.problem}
+        return dict.fromkeys(path for of_run in distinct.values() for path in of_run if path not in self.columns)

@@ -43,6 +43,11 @@ def select_runs(store: Path, filters: RunFilter, name: str | None = None) -> lis
         BadRequest: a filter is wrong, or no run matches.
         StoreError: the store is empty, the name matches nothing, or a run can't be read.
     """
+    return [open_run(store / entry.folder) for entry in select_entries(store, filters, name)]
+
+
+def select_entries(store: Path, filters: RunFilter, name: str | None = None) -> list[Entry]:
+    """Like `select_runs`, without opening the runs."""
     readable = [entry for entry in entries(store) if entry.state != "unreadable"]
     if not readable:
         raise StoreError(f"there is no run in {looked_in(store)}; `splitbrain run FILE` makes one")
@@ -53,7 +58,7 @@ def select_runs(store: Path, filters: RunFilter, name: str | None = None) -> lis
     if not matches:
         among = f"runs of {name}" if name else f"{len(readable):,} runs in {store}"
         raise BadRequest(f"none of the {among} matches the filters; `splitbrain list` takes the same ones")
-    return [open_run(store / entry.folder) for entry in matches]
+    return matches
 
 
 def _folders_named(store: Path, readable: Sequence[Entry], name: str) -> set[str]:

@@ -37,14 +37,15 @@ def table() -> Response:
     if not served_entries():
         return shell("Runs", _no_runs(), tab="Runs", files=["live.js"])
     try:
-        rows, why_empty = matching_rows(), "No run matches."
+        rows, problem = matching_rows(), ""
     except BadRequest as error:
-        rows, why_empty = [], str(error)
+        rows, problem = [], str(error)
     listing = listing_of(rows)
-    results = _results(listing) if rows else h("p", why_empty, cls="empty", role="alert")
+    why_empty = "Correct the filter to see runs." if problem else "No run matches."
+    results = _results(listing) if rows else h("p", why_empty, cls="empty", role="status")
     body = (
         controls.heading(listing),
-        controls.filter_bar(listing),
+        controls.filter_bar(listing, problem),
         controls.chosen_bar(),
         live("results", results),
         h("p", KEYS, cls="note keys"),

@@ -11,9 +11,9 @@ from splitbrain.experiments.tools.ui.rows import KINDS
 from splitbrain.experiments.tools.ui.served import served_entries
 from splitbrain.experiments.tools.ui.table.filters import FIELDS
 from splitbrain.experiments.tools.ui.table.listing import FACETS, Listing
-from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 
-EXAMPLE = "raft nodes>=5 p99<200ms answered>=99% -tag:old"
+EXAMPLE = "raft nodes>=5 -tag:old, or: availability > 99% AND latency_p99_ms[op=write] < 200ms"
 
 
 def heading(listing: Listing) -> Markup:
@@ -44,8 +44,8 @@ def heading(listing: Listing) -> Markup:
     )
 
 
-def filter_bar(listing: Listing) -> Markup:
-    """The filter, a menu for each facet, and the choice of columns."""
+def filter_bar(listing: Listing, problem: str) -> Markup:
+    """The filter with what is wrong in it, a menu for each facet, and the choice of columns."""
     field = h(
         "input",
         type="search",
@@ -53,6 +53,7 @@ def filter_bar(listing: Listing) -> Markup:
         value=request.args.get("q"),
         placeholder=f"Filter, as in: {EXAMPLE}",
         aria_label="Filter",
+        aria_describedby="filter-problem",
         autocomplete="off",
         spellcheck="false",
     )
@@ -60,7 +61,8 @@ def filter_bar(listing: Listing) -> Markup:
     if listing.kind != "variant":  # the table of designs chooses its settings itself
         boxes.append(_boxes("Settings that differ", "setting", listing.all_settings, list(listing.settings)))
     columns = h("details", h("summary", "Columns", cls="button"), live("columns", boxes), cls="popup")
-    return h("div", field, live("facets", map(_facet, FACETS)), columns, cls="filters", role="search")
+    alert = live("filter-problem", h("p", with_code(problem), role="alert") if problem else None)
+    return h("div", field, live("facets", map(_facet, FACETS)), columns, alert, cls="filters", role="search")
 
 
 def _facet(name: str) -> Markup:

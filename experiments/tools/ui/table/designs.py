@@ -22,7 +22,7 @@ from splitbrain.experiments.tools.ui.layout import changed_address
 from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.tools.ui.rows import Row
 from splitbrain.experiments.tools.ui.served import served_entries, store
-from splitbrain.experiments.tools.ui.table.listing import Listing
+from splitbrain.experiments.tools.ui.table.listing import Listing, matching_folders
 from splitbrain.experiments.views.report.design_view import design_view
 from splitbrain.experiments.views.report.markup import Child, h
 
@@ -56,12 +56,24 @@ def designs_table(listing: Listing) -> Child:
 
     by_folder = {entry.folder: entry for entry in entries}
     rows = [Row("variant", [by_folder[run.path.name] for run in row.runs]) for row in table.rows]
+    notes += _on_partial_matches(table)
     view = design_view(
         design_screen(table),
         name_of=lambda shown: _name(shown, rows[shown.designs[0]]),
         title_of=lambda group: _title(group, table, listing),
     )
     return h("div", view, [h("p", note, cls="note caveat") for note in notes], id="rows")
+
+
+def _on_partial_matches(table: DesignTable) -> list[str]:
+    """A note on the designs that are listed although some of their runs don't pass the filters."""
+    matching = matching_folders()
+    partial = []
+    for row in table.rows:
+        count = sum(run.path.name in matching for run in row.runs)
+        if 0 < count < len(row.runs):
+            partial.append(f"{row.title} ({count} of {len(row.runs)})")
+    return [f"Only some runs match: {', '.join(partial)}. The values are those of all runs."] if partial else []
 
 
 def _matching_designs(listing: Listing) -> list[Sequence[Entry]]:

@@ -1,4 +1,4 @@
-"""The filter of the table: words and comparisons, all of which must hold.
+"""The short terms of the table's filter: words and comparisons, all of which must hold.
 
 raft -tag:old result:ok linearizable=passed nodes>=5 fsync=2ms latency_p99_ms<1.5s availability>=99%
 """
@@ -119,7 +119,7 @@ def _check_or_setting(entries: Sequence[Entry], name: str) -> Texts:
     known = {path for entry in distinct(entries) for path in settings_of(entry)}
     paths = [path for path in known if f".{path}".endswith(f".{name}")]
     if not paths:
-        names = {*FIELDS, *(path.rpartition(".")[2] for path in known)}
+        names = {*FIELDS, *(path.rpartition(".")[2] for path in known), *(known if "." in name else ())}
         names.update(*(entry.metrics | entry.verdicts for entry in distinct(entries)))
         raise BadRequest(f"No run has a metric, check or setting {name!r}; {did_you_mean(name, sorted(names))}")
     depth = min(path.count(".") for path in paths)

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from flask import request
+from flask import g, request
 
 from splitbrain.experiments.define.spec.amounts import natural_order
 from splitbrain.experiments.measure.metric_titles import title_of
@@ -17,7 +17,8 @@ from splitbrain.experiments.tools.ui.results import RESULTS, result_of
 from splitbrain.experiments.tools.ui.rows import KINDS, Row, rows_named, rows_of
 from splitbrain.experiments.tools.ui.run_settings import differing, plans_of
 from splitbrain.experiments.tools.ui.served import served_entries
-from splitbrain.experiments.tools.ui.table.filters import FIELDS, filtered
+from splitbrain.experiments.tools.ui.table.conditions import matching
+from splitbrain.experiments.tools.ui.table.filters import FIELDS
 from splitbrain.experiments.tools.ui.table.ranking import doubts_about
 
 PAGE_ROWS = 100
@@ -64,7 +65,9 @@ def matching_rows() -> list[Row]:
 
 def matching_folders() -> set[str]:
     """The folders of the runs that pass the filters. Raises BadRequest or NotFound."""
-    entries = filtered(served_entries(), request.args.get("q", ""))
+    if "matching" not in g:  # a condition may read every run's summary
+        g.matching = matching(served_entries(), request.args.get("q", ""))
+    entries: list[Entry] = g.matching
     for facet in FACETS:
         if wanted := request.args.get(facet):
             entries = [entry for entry in entries if wanted in FIELDS[facet](entry)]

@@ -1,0 +1,120 @@
+"""Finds the terms of a condition: the parts that AND, OR, NOT and parentheses join. It reads no term itself."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.experiments.text.bad_request import BadRequest
+
+QUOTED = r"""'(?:[^']|'')*'|"(?:[^"]|"")*["]"""
+COMMENT = r"--[^\n]*|/\*.*?(?:\*/|$)"
+_TOKEN = re.compile(
+    rf"(?P<comment>{COMMENT})|{QUOTED}|\$(?P<tag>\w*)\$.*?\$(?P=tag)\$|\w+(?:[.-]\w+)*|[<>=!]+|\S", re.DOTALL
+)
+OPENING, CLOSING = ("(", "[", "{", "case"), (")", "]", "}", "end")
+STARTS_OF_QUERIES = ("select", "from", "with")
+MAX_NESTING = 50  # deeper parentheses are one term, and so only SQL
+
+Token: TypeAlias = re.Match[str]
+
+
+class Term(NamedTuple):
+    """A part of a condition that is true, false or unknown for each run."""
+
+    start: int
+    end: int
+    text: str
+
+
+def terms_of(condition: str) -> list[Term]:
+    """The terms, from left to right. A subquery is a part of one term."""
+    return list(_terms(tokens_of(condition), nesting=0))
+
+
+def tokens_of(text: str) -> list[Token]:
+    """The words, signs and quoted texts, without comments."""
+    return [token for token in _TOKEN.finditer(text) if not token["comment"]]
+
+
+def with_terms_replaced(condition: str, replacements: Mapping[Term, str]) -> str:
+    """The condition with other texts in place of some of its terms."""
+    for term in sorted(replacements, reverse=True):
+        condition = condition[: term.start] + replacements[term] + condition[term.end :]
+    return condition
+
+
+def check_structure(condition: str) -> None:
+    """Raise BadRequest if a quote or a bracket lacks its partner, or AND, OR or NOT lacks a term."""
+    tokens = tokens_of(condition)
+    if not tokens:
+        raise BadRequest("the condition is empty; write one such as availability > 99%")
+    unclosed: list[Token] = []
+    for token in tokens:
+        if token[0] in ("'", '"'):
+            raise BadRequest(f"the quote {_place(token)} is never closed; add a {token[0]} after the text")
+        if token[0] in ("(", "["):
+            unclosed.append(token)
+        elif token[0] in (")", "]") and not (unclosed and unclosed.pop()[0] + token[0] in ("()", "[]")):
+            raise BadRequest(f"the {token[0]} {_place(token)} closes nothing; remove it, or add its partner")
+    if unclosed:
+        raise BadRequest(f"the {unclosed[-1][0]} {_place(unclosed[-1])} is never closed; add its partner")
+
+    words = ["(", *(token[0].lower() for token in tokens), ")"]
+    for before, token, after in zip(words, tokens, words[2:], strict=False):
+        word = token[0].lower()
+        if word in ("and", "or", "not") and after in ("and", "or", ")"):
+            raise BadRequest(f"no condition follows the {token[0]} {_place(token)}; add one, or remove the word")
+        if word in ("and", "or") and before == "(":
+            raise BadRequest(f"no condition precedes the {token[0]} {_place(token)}; add one, or remove the word")
+
+
+def _place(token: Token) -> str:
+    return f"at character {token.start() + 1}"
+
+
+def _terms(tokens: Sequence[Token], *, nesting: int) -> Iterator[Term]:
+    for operand in _operands(tokens):
+        inner = _in_parentheses(operand)
+        if inner and nesting < MAX_NESTING:
+            yield from _terms(inner, nesting=nesting + 1)
+        elif operand:
+            start, end = operand[0].start(), operand[-1].end()
+            yield Term(start, end, operand[0].string[start:end])
+
+
+def _operands(tokens: Sequence[Token]) -> Iterator[list[Token]]:
+    """What stands between the outermost ANDs and ORs, without a leading NOT."""
+    operand: list[Token] = []
+    is_in_between = False  # BETWEEN has an AND of its own
+    for token, depth in _with_depths(tokens):
+        word = token[0].lower() if depth == 0 else ""
+        if word in ("and", "or") and not is_in_between:
+            yield operand
+            operand = []
+        elif operand or word != "not":
+            operand.append(token)
+        if word in ("between", "and"):
+            is_in_between = word == "between"
+    yield operand
+
+
+def _in_parentheses(operand: Sequence[Token]) -> Sequence[Token]:
+    """The condition in `(...)` or in `(...) IS NOT TRUE`; empty for any other operand."""
+    if len(operand) < 3 or operand[0][0] != "(" or operand[1][0].lower() in STARTS_OF_QUERIES:
+        return ()
+    for index, (token, depth) in enumerate(_with_depths(operand)):
+        if token[0] == ")" and depth == 0:
+            is_last = index + 1 == len(operand)
+            return operand[1:index] if is_last or operand[index + 1][0].lower() == "is" else ()
+    return ()
+
+
+def _with_depths(tokens: Sequence[Token]) -> Iterator[tuple[Token, int]]:
+    """Each token with the number of brackets around it."""
+    depth = 0
+    for token in tokens:
+        if token[0].lower() in CLOSING:
+            depth -= 1
+        yield token, depth
+        if token[0].lower() in OPENING:
+            depth += 1

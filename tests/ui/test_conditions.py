@@ -1,0 +1,60 @@
+"""The filter takes the conditions of `--where`."""
+
+import html
+import re
+
+import pytest
+
+from splitbrain.experiments.results.store.filters import RunFilter, filtered
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.marks import note
+
+
+def shown(client, text, by="run"):
+    return html.unescape(client.get("/", query_string={"q": text, "by": by}).text)
+
+
+def listed(client, text):
+    return set(re.findall(r'id="open-(.*?)"', shown(client, text)))
+
+
+@pytest.mark.parametrize(
+    ("text", "condition"),
+    [
+        ("availability > 50% AND latency_p50_ms[op=write] < 1s AND cluster.fsync >= 1ms", None),
+        ("NOT (linearizable is valid or seed = 1)", None),
+        ("raft: linearizable is valid", None),
+        ("raft: availability>1%", None),
+        ("latency_p50_ms < 0.003 s", None),
+        ("variant = 'raft'", None),
+        ("raft fsync=4ms OR seed:1", "variant = 'raft' AND cluster.fsync = 4ms OR seed = 1"),
+    ],
+)
+def test_the_filter_selects_what_where_does(client_of, swept_once, text, condition):
+    selected = {entry.run for entry in filtered(swept_once, entries(swept_once), RunFilter(where=condition or text))}
+    assert 0 < len(selected) < 8
+    assert listed(client_of(swept_once), text) == selected
+
+
+@pytest.mark.parametrize("text", ["fast or not", "(draft)", "it is valid", "f(x)", '"OR"'])
+def test_the_words_of_a_note_are_still_found(client_of, swept, text):
+    first = entries(swept)[0]
+    note(swept / first.folder, "fast or not, it is valid for f(x) (draft)")
+    assert listed(client_of(swept), text) == {first.run}
+
+
+def test_variants_are_not_compared(client_of, swept_once):
+    assert "selects single runs" in shown(client_of(swept_once), "raft.availability > dynamo.availability")
+
+
+def test_the_table_of_designs_names_those_that_match_in_part(client_of, swept_once):
+    assert "fsync=4ms (1 of 2)" in shown(client_of(swept_once), "raft: availability > 1% AND seed = 1", "variant")
+
+
+def test_a_mistake_is_shown_at_the_field_until_it_is_corrected(visit, swept):
+    page = visit(swept, "/?by=run")
+    page.fill("#filter", "raft: latency_p50_ms[op=wirte] < 1s")
+    page.wait_for_selector(".filters [role=alert]:has-text('did you mean write?')")
+    page.fill("#filter", "raft: latency_p50_ms[op=write] < 1s")
+    page.wait_for_selector("#count:text-is('4 of 8 runs')")
+    assert not page.is_visible("#filter-problem")
