@@ -16,6 +16,7 @@ from splitbrain.experiments.compare.by_phase.user_table import user_table
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.designs import table_of_sides
 from splitbrain.experiments.compare.document import document_of
+from splitbrain.experiments.compare.filtered_out import with_filtered_out
 from splitbrain.experiments.compare.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.more_seeds import Options
 from splitbrain.experiments.results.store.lost import lost_runs
@@ -183,7 +184,9 @@ def frame_of(runs: Runs, *, metrics: Sequence[str], baseline: str | None) -> pan
 def _select(runs: Sequence[object], store: Path, *, group_by: str | None, baseline: str | None) -> named.Selected:
     if len(runs) == 1 and isinstance(runs[0], Runs) and not runs[0].group and group_by is None:
         stored = [run.stored for run in runs[0].runs]
-        return named.Selected(named.sides_of_runs(store, stored, baseline=baseline), lost_runs(stored))
+        designs = named.sides_of_runs(store, stored, baseline=baseline)
+        designs = with_filtered_out(stored[0].path.parent, designs, stored)  # `store` is only for names
+        return named.Selected(designs, lost_runs(stored))
     return named.select_sides(store, [_side(side) for side in runs], group_by=group_by, baseline=baseline)
 
 

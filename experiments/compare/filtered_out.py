@@ -3,7 +3,7 @@
 A filter on a result, such as a metric, keeps only the seeds and scenarios that went one way, which biases the values.
 """
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Collection, Hashable, Sequence
 from pathlib import Path
 
 from splitbrain.experiments.compare.sides import NewestRuns, Runs, seeds_text
@@ -16,18 +16,24 @@ from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.text.plurals import counted
 
 
+def folders_in_scope(store: Path, filters: RunFilter, names: Sequence[str]) -> set[str]:
+    """The runs that would be selected without `--where` and `--ok`, the filters that can depend on results."""
+    wider = filters._replace(where=None, ok=None)
+    if not names:
+        return {entry.folder for entry in select_entries(store, wider)}
+    return {entry.folder for name in names for entry in select_entries(store, wider, name)}
+
+
 def with_filtered_out(
-    store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun], *, filters: RunFilter, names: Sequence[str]
+    store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun], *, in_scope: Collection[str] = ()
 ) -> list[Runs]:
     """The sides, each with the number of its design's runs that are not selected, and a note on them.
 
-    Those are runs of the side's own groups, and runs of other groups that only `--where` or `--ok` left out.
+    Those are runs of the side's own groups, and runs of other groups whose folders are `in_scope`.
     """
     stored = {entry.folder: entry for entry in entries(store) if entry.state == "complete"}
     selected_folders = {run.path.name for run in selected}
     unselected = [entry for entry in stored.values() if entry.folder not in selected_folders]
-    wider = filters._replace(where=None, ok=None)
-    in_scope = {entry.folder for name in names or [None] for entry in select_entries(store, wider, name)}
 
     noted_sides = []
     for side in sides:

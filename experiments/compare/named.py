@@ -9,7 +9,7 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.filtered_out import with_filtered_out
+from splitbrain.experiments.compare.filtered_out import folders_in_scope, with_filtered_out
 from splitbrain.experiments.compare.parameters import parameters
 from splitbrain.experiments.compare.sides import NewestRuns, Runs, by_design, by_point, grouped
 from splitbrain.experiments.compare.split import split_runs, with_partners, with_settings_as_axes
@@ -62,8 +62,8 @@ def select_sides(
         sides = sides_named(store, filtered, group_by=None, baseline=baseline)
     else:
         sides = sides_of_runs(store, runs, baseline=baseline)
-    texts = [name for name in names if isinstance(name, str)]
-    return Selected(with_filtered_out(store, sides, runs, filters=filters, names=texts), lost_runs(runs))
+    in_scope = folders_in_scope(store, filters, [name for name in names if isinstance(name, str)])
+    return Selected(with_filtered_out(store, sides, runs, in_scope=in_scope), lost_runs(runs))
 
 
 def is_baseline_chosen(

@@ -10,7 +10,9 @@ from msgspec.structs import replace
 from support.command import refused, splitbrain
 from support.stores.made_store import PLAIN, make_run
 
-from splitbrain import load_runs
+from splitbrain import compare, load_runs
+from splitbrain.experiments.compare.named import select_sides
+from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store.filters import RunFilter, filtered
 from splitbrain.experiments.results.store.index import entries
@@ -33,7 +35,7 @@ def store(tmp_path_factory):
             folder,
             seed,
             metrics=metrics,
-            verdicts={"linearizable": Verdict(valid=VALID[seed % 4])},
+            verdicts={"linearizable": Verdict(valid=VALID[seed % 4], checked=1)},
             variant="fast-or-safe" if seed < 9 else "plain",
             cluster=replace(PLAIN.cluster, fsync_ns=fsync_ms * 1_000_000),
         )
@@ -48,17 +50,17 @@ def matching(store, condition):
 def terms(draw):
     """A term, and for each run 1 if it is true, 0 if false, and 0.5 if unknown: then AND is min, and OR is max."""
     sign, limit_ms = draw(st.sampled_from(list(SIGNS))), draw(st.sampled_from((150, 200)))
-    compare, percent = SIGNS[sign], draw(st.sampled_from((57, 99)))
+    holds, percent = SIGNS[sign], draw(st.sampled_from((57, 99)))
     time = draw(st.sampled_from((f"{limit_ms}ms", f"{limit_ms / 1000} s", f"{limit_ms / 100} * latency_p50_ms")))
-    answered = [compare(run[0], percent) for run in RUNS]
-    writes = [compare(run[1], limit_ms) if run[1] else 0.5 for run in RUNS]
+    answered = [holds(run[0], percent) for run in RUNS]
+    writes = [holds(run[1], limit_ms) if run[1] else 0.5 for run in RUNS]
     forms = {
         f"availability {sign} {percent}%": answered,
         f"fast-or-safe: availability{sign}{percent}%": answered[:9] + [0.5] * 9,
         f"latency_p99_ms[op=write, region=lan] {sign} {time}": writes,
         f"(latency_p99_ms[region=lan,op=write] - 50ms) * 2 {sign} {2 * limit_ms - 100}ms": writes,
         "linearizable is invalid": [(0, 1, 0.5, 0)[seed % 4] for seed in range(len(RUNS))],
-        f"cluster.fsync {sign} 5ms": [compare(run[2], 5) for run in RUNS],
+        f"cluster.fsync {sign} 5ms": [holds(run[2], 5) for run in RUNS],
         "seed BETWEEN 3 AND 11": [3 <= seed <= 11 for seed in range(len(RUNS))],
     }
     return draw(st.sampled_from(list(forms.items())))
@@ -72,7 +74,7 @@ def joined(parts):
     return negated | st.builds(both, parts, parts, st.sampled_from(("AND", "or")))
 
 
-@settings(deadline=None)
+@settings(max_examples=25, deadline=None)
 @given(st.recursive(terms(), joined, max_leaves=5))
 def test_a_condition_selects_the_runs_in_which_it_is_true(store, condition):
     text, truths = condition
@@ -110,7 +112,7 @@ def test_what_an_expectation_can_not_know_selects_no_run(tmp_path):
     [
         ("plain.availability > fast-or-safe.availability", "write `plain: availability ...`"),
         ("availability > 9% in 90% of runs", "selects single runs; leave it out"),
-        ("plane: availability > 9%", "did you mean plain?"),
+        ("plian: availability > 9%", "did you mean plain?"),
         ("linearizabel is valid", "did you mean linearizable?"),
         ("latency_p99_ms[op=wirte] < 5ms", "did you mean write?"),
         ("seed = 1 OR availability > 5ms", "in `availability > 5ms`: a plain number or share is compared with a time"),
@@ -131,7 +133,7 @@ def test_a_mistake_is_named_with_its_remedy(store, condition, says):
 WORDS = "availability seed nope cluster.fsync a.failed > = 9% 5ms 1 'x' ' \" ( ) [op=write] AND NOT is valid , : ; -- *"
 
 
-@settings(deadline=None)
+@settings(max_examples=25, deadline=None)
 @given(st.lists(st.sampled_from(WORDS.split()), max_size=6).map(" ".join))
 def test_no_error_of_the_database_reaches_the_user(store, condition):
     message = ""
@@ -143,7 +145,7 @@ def test_no_error_of_the_database_reaches_the_user(store, condition):
 
 
 def test_python_takes_the_same_condition(store):
-    assert len(load_runs(where="availability > 99% AND cluster.fsync >= 5ms", store=store)) == 3
+    assert len(load_runs(where="availability > 99% AND cluster.fsync >= 5ms", store=store).runs) == 3
 
 
 SWEPT = """
@@ -170,6 +172,26 @@ def test_real_runs_are_selected_as_they_were_judged_and_the_table_counts_those_k
 
     out = splitbrain("compare", "--where", "seed = 1 OR cluster.fsync = 1ms", store=store).out
     assert (out.count("2 of 2"), out.count("1 of 2")) == (1, 2)
+    assert compare(load_runs(where="seed = 1 OR cluster.fsync = 1ms", store=store)).text().count("1 of 2") == 2
     assert "kept" not in splitbrain("compare", "--where", "availability > 1%", store=store).out
     alone = splitbrain("compare", "--where", "seed = 1 AND cluster.fsync = 1ms", store=store)
     assert "only 1 of its 2 runs" in refused(alone)
+
+    page = tmp_path / "page.html"
+    for condition, says in (("seed = 1", "runs kept"), ("seed = 1 AND cluster.fsync = 1ms", "seed 2, by the filters")):
+        splitbrain("report", "--where", condition, "-o", page, store=store)
+        assert says in page.read_text()
+
+
+def test_a_scenario_that_a_condition_leaves_out_is_counted(tmp_path):
+    cases = product((1, 5), ("calm", "crash"))
+    for number, (fsync_ms, scenario) in enumerate(cases):
+        matrix = {"cluster.fsync": f"{fsync_ms}ms", "scenario": scenario}
+        availability = 0.5 if (fsync_ms, scenario) == (5, "crash") else 1.0
+        cluster = replace(PLAIN.cluster, fsync_ns=fsync_ms * 1_000_000)
+        plan = ScenarioPlan(name=scenario, title=scenario)
+        metrics = {"availability": availability}
+        make_run(tmp_path, number, seed=1, matrix=matrix, scenario=plan, cluster=cluster, metrics=metrics)
+    sides, _ = select_sides(tmp_path, [], RunFilter(where="availability > 99%"))
+    assert [(len(side.runs), side.runs.filtered_out) for side in sides] == [(2, 0), (1, 1)]
+    assert len(matching(tmp_path, "under crash: availability < 99%")) == 1

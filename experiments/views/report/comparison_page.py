@@ -114,7 +114,9 @@ def sides_page(
 def completed(side: Runs) -> Runs:
     """The side with the users and harms of an earlier release's runs, so that a page derives them only once."""
     runs = list(map(with_users, side.runs))
-    return side._replace(runs=NewestRuns(runs, side.runs.left_out) if isinstance(side.runs, NewestRuns) else runs)
+    if isinstance(side.runs, NewestRuns):
+        runs = NewestRuns(runs, side.runs.left_out, filtered_out=side.runs.filtered_out)
+    return side._replace(runs=runs)
 
 
 def compared(
@@ -122,6 +124,9 @@ def compared(
 ) -> tuple[Comparison | None, list[str]]:
     """The comparison of the sides that have a complete run, if two have, and sentences on the others."""
     if len(sides) == 1:
+        runs = sides[0].runs
+        if isinstance(runs, NewestRuns) and runs.filtered_out:
+            return None, [f"Left out: {reason}." for reason in runs.left_out]
         return None, []
     whole = list(filter(_has_complete_run, sides))
     notes = []
