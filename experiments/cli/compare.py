@@ -8,9 +8,16 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_output
-from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
+from splitbrain.experiments.cli.filter_options import (
+    baseline_option,
+    filter_in,
+    filter_options,
+    metric_option,
+    sort_option,
+)
 from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.compare import compare_sides
+from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.document import document_of
 from splitbrain.experiments.compare.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.junit import junit
@@ -44,6 +51,7 @@ FLAGS = {"every": "--all", "labels": "--labels", "pool": "--pool"}  # those that
 @baseline_option
 @click.option("--full", is_flag=True, help="Add all users and faults, intervals, percentiles, and all that differs.")
 @metric_option
+@sort_option
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
 @click.option("--labels", is_flag=True, help="Show all metrics by region and operation too.")
 @click.option("--pool", is_flag=True, help="Compare the means over variants and matrix points, instead of each.")
@@ -82,6 +90,7 @@ def compare(
     \b
     splitbrain compare @last~1 @last
     splitbrain compare --since 7d --ok
+    splitbrain compare --since 7d --sort checks,p99
     splitbrain tag @last-group~1 main
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
     splitbrain compare --group-by variant
@@ -114,6 +123,9 @@ def compare(
     comparison = comparison.with_baseline(
         is_chosen=is_baseline_chosen(sides, names, baseline=baseline, filters=filters)
     )
+    if sort := shown.get("sort"):
+        comparison = comparison.with_sort(sort)
+        design_table(comparison)  # an unknown key is refused before anything is written
     options = Options(
         default_store=store.resolve() if is_default_store(store) else None,
         metrics=shown["metrics"],

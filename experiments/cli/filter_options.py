@@ -1,4 +1,4 @@
-"""The options by which `list`, `compare`, `report` and `export` select runs, and the last three what they compare."""
+"""The options by which `list`, `compare`, `report` and `export` select and sort runs, and choose what to compare."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
@@ -33,6 +33,13 @@ baseline_option = click.option(
 )
 metric_option = click.option(
     "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
+)
+sort_option = click.option(
+    "--sort",
+    metavar="KEY",
+    multiple=True,
+    help="Sort by a column, a metric or a setting, smallest first; -KEY: largest first. Further keys break ties: "
+    "repeat the option, or write KEY,KEY.",
 )
 
 

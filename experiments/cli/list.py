@@ -1,13 +1,14 @@
 """`splitbrain list`: list the store's runs from its index, or the built-in names."""
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 import click
 from rich.console import Console
 
-from splitbrain.experiments.cli.filter_options import filter_options
-from splitbrain.experiments.cli.list_columns import sorted_runs
+from splitbrain.experiments.cli.filter_options import filter_options, sort_option
+from splitbrain.experiments.cli.list_columns import sort_keys_of, sorted_runs, with_labelled_metrics
 from splitbrain.experiments.cli.list_groups import groups_of, print_rest
 from splitbrain.experiments.cli.list_topics import BY_TOPIC, by_topic
 from splitbrain.experiments.cli.list_view import NARROWEST as NARROWEST
@@ -53,14 +54,12 @@ WHAT = (
 @click.argument("what", type=click.Choice(WHAT), default="runs", metavar="[WHAT]")
 @click.argument("topic", required=False)
 @filter_options
-@click.option(
-    "--sort", metavar="COLUMN", help="Sort by a column, a metric or a setting, smallest first; -COLUMN: largest first."
-)
+@sort_option
 @click.option("--limit", type=WholeNumber(1), help="Show the first N. By default a terminal shows one screen of them.")
 @store_option
 @answering
 def list_runs(
-    what: str, topic: str | None = None, *, sort: str | None, limit: int | None, store: Path, **wanted: Any
+    what: str, topic: str | None = None, *, sort: Sequence[str] | None, limit: int | None, store: Path, **wanted: Any
 ) -> Answer:
     """List the runs of the store, newest first, or the names that a file can use.
 
@@ -74,7 +73,7 @@ def list_runs(
     splitbrain list --not-ok
     splitbrain list --sort -latency_p99_ms --limit 10
     splitbrain list --where "latency_p99_ms[op=write] < 200ms AND fabric = 'ray'"
-    splitbrain list --where 'cluster.fsync>=5ms' --sort system.raft.election_timeout
+    splitbrain list --where 'cluster.fsync>=5ms' --sort system.raft.election_timeout,-availability
     splitbrain list groups
     splitbrain list faults
     splitbrain list experiments quorums
@@ -93,8 +92,8 @@ def list_runs(
     left_out = {"left_out": problems} if problems else {}
     readable = [entry for entry in all_entries if entry.state != "unreadable"]
     plans, matches = ListedPlans(store), list(filtered(store, readable[::-1], filters))
-    if sort is not None:
-        matches = sorted_runs(matches, plans, sort)
+    matches, keys = with_labelled_metrics(matches, plans, sort_keys_of(sort))
+    matches = sorted_runs(matches, plans, keys)
     if what == "groups" and matches:
         groups = groups_of(matches, limit, store=store, stored=all_entries)
         return groups._replace(document=groups.document | left_out)
@@ -103,7 +102,7 @@ def list_runs(
     def view(out: Console) -> None:
         if matches:
             shown = matches[:ON_SCREEN] if out.is_terminal and limit is None else matches
-            print_runs(out, shown, plans, sort)
+            print_runs(out, shown, plans, [key.name for key in keys])
             print_rest(out, len(shown), len(matches))
             if out.is_terminal and len({entry.group for entry in matches}) < len(matches):
                 out.print("runs by group: splitbrain list groups")

@@ -1,9 +1,11 @@
 """The columns of `list`, each with the order that `--sort` gives it."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
+
+from msgspec.structs import replace
 
 from splitbrain.experiments.cli.list_groups import when
 from splitbrain.experiments.define.plan.plan import last_word, plain_text
@@ -15,6 +17,7 @@ from splitbrain.experiments.results.store.listed_plans import ListedPlans, no_su
 from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.short_amounts import short_amount
+from splitbrain.experiments.text.sort_keys import SortKey, sort_keys, sorted_indexes
 from splitbrain.experiments.views.terminal.output import run_label
 
 NO_ANSWERS = "no_answers_ms"
@@ -71,23 +74,25 @@ USUAL = (
 )
 
 
-def sort_name(option: str) -> str:
-    """The name of the column that a value of `--sort` means."""
-    name = option.removeprefix("-")
-    return ALIASES.get(name, name)
+def sort_keys_of(options: Sequence[str] | None) -> list[SortKey]:
+    """The keys of `--sort` with the names of their columns. Callers from earlier releases pass one text."""
+    keys = sort_keys([options] if isinstance(options, str) else options or ())
+    return [key._replace(name=ALIASES.get(key.name, key.name)) for key in keys]
 
 
-def columns_of(runs: Sequence[Entry], plans: ListedPlans, name: str) -> list[Column]:
-    """The usual columns, and before the tags the named one, if any."""
-    if not name or name in {column.name for column in USUAL}:
-        return list(USUAL)
+def columns_of(runs: Sequence[Entry], plans: ListedPlans, names: Sequence[str]) -> list[Column]:
+    """The usual columns, and before the tags the named ones."""
+    usual = {column.name for column in USUAL}
+    named = [_column(runs, plans, name) for name in dict.fromkeys(names) if name not in usual]
+    return [*USUAL[:-1], *named, USUAL[-1]]
+
+
+def _column(runs: Sequence[Entry], plans: ListedPlans, name: str) -> Column:
     if name in Entry.__struct_fields__:
-        column = Column(name, name, partial(_field_text, name))
-    elif any(name in plans.settings(entry) for entry in runs if name not in entry.metrics):
-        column = Column(name, last_word(name), lambda entry: plans.settings(entry).get(name, ""), is_number=True)
-    else:
-        column = _metric_column(runs, plans, name)
-    return [*USUAL[:-1], column, USUAL[-1]]
+        return Column(name, name, partial(_field_text, name))
+    if any(name in plans.settings(entry) for entry in runs if name not in entry.metrics):
+        return Column(name, last_word(name), lambda entry: plans.settings(entry).get(name, ""), is_number=True)
+    return _metric_column(runs, plans, name)
 
 
 def _metric_column(runs: Sequence[Entry], plans: ListedPlans, name: str) -> Column:
@@ -114,16 +119,49 @@ def _field_text(name: str, entry: Entry) -> str:
     return "" if value is None else plain_text(value)
 
 
-def sorted_runs(runs: list[Entry], plans: ListedPlans, option: str) -> list[Entry]:
-    """Sort runs by a column, a metric or a setting; those without a value come last."""
-    values = list(zip(_sort_keys(runs, plans, option), runs, strict=True))
-    with_value = [(value, entry) for value, entry in values if value is not None]
-    with_value.sort(key=lambda pair: pair[0], reverse=option.startswith("-"))
-    return [entry for _, entry in with_value] + [entry for value, entry in values if value is None]
+def with_labelled_metrics(
+    runs: list[Entry], plans: ListedPlans, keys: Sequence[SortKey]
+) -> tuple[list[Entry], list[SortKey]]:
+    """The runs with those metrics among the keys that have labels, which the index lacks; and the keys as stored.
+
+    Raises: BadRequest if no run has such a metric.
+    """
+    if not runs or not any("[" in key.name for key in keys):
+        return runs, list(keys)
+    from splitbrain.experiments.measure.metric_name import same_metric  # lazy: few keys have labels
+
+    metrics_by_run = [_all_metrics(entry, plans) for entry in runs]
+    known = dict.fromkeys(name for metrics in metrics_by_run for name in metrics)
+    stored_keys = [key._replace(name=same_metric(key.name, known) or key.name) for key in keys]
+    for key in stored_keys:
+        if "[" in key.name and key.name not in known and not any(key.name in plans.settings(run) for run in runs):
+            raise BadRequest(f"--sort {key}: {no_such_name(key.name, known, ())}")
+    completed = []
+    for entry, metrics in zip(runs, metrics_by_run, strict=True):
+        wanted = {key.name: metrics[key.name] for key in stored_keys if key.name in metrics}
+        completed.append(replace(entry, metrics=entry.metrics | wanted))
+    return completed, stored_keys
 
 
-def _sort_keys(runs: Sequence[Entry], plans: ListedPlans, option: str) -> list[Any]:
-    name = sort_name(option)
+def _all_metrics(entry: Entry, plans: ListedPlans) -> Mapping[str, float]:
+    """None at all if the run has no summary, or was removed or damaged since it was listed."""
+    folder = plans.store / entry.folder
+    with suppress(StoreError):
+        if content := read_description(folder).summary:
+            return decoded(folder, SUMMARY, content, Summary).metrics
+    return {}
+
+
+def sorted_runs(runs: list[Entry], plans: ListedPlans, keys: Sequence[SortKey]) -> list[Entry]:
+    """Sort runs by columns, metrics or settings; those without a value come last. Raises BadRequest."""
+    indexes = list(range(len(runs)))
+    for key in reversed(keys):
+        indexes = sorted_indexes(indexes, _sort_values(runs, plans, key), is_descending=key.is_descending)
+    return [runs[index] for index in indexes]
+
+
+def _sort_values(runs: Sequence[Entry], plans: ListedPlans, key: SortKey) -> list[Any]:
+    name = key.name
     if name in Entry.__struct_fields__:
         fields = (getattr(entry, name) for entry in runs)
         return [str(value) if isinstance(value, dict) else value for value in fields]
@@ -138,7 +176,7 @@ def _sort_keys(runs: Sequence[Entry], plans: ListedPlans, option: str) -> list[A
     if not any(texts):
         columns = dict.fromkeys((*Entry.__struct_fields__, *(metric for entry in runs for metric in entry.metrics)))
         paths = dict.fromkeys(path for entry in runs for path in plans.settings(entry))
-        raise BadRequest(f"--sort {option}: {no_such_name(name, columns, paths)}")
+        raise BadRequest(f"--sort {key}: {no_such_name(name, columns, paths)}")
     return [None if text is None else (size_order(text), text) for text in texts]
 
 

@@ -20,11 +20,11 @@ class RunNames(NamedTuple):
     usual: dict[str, Sequence[str]]  # by experiment, the values that its titles leave out
 
 
-def name_runs(runs: Sequence[Entry], plans: ListedPlans, *, beside: str = "") -> RunNames:
+def name_runs(runs: Sequence[Entry], plans: ListedPlans, *, beside: Sequence[str] = ()) -> RunNames:
     """Name some runs. If those of an experiment differ only in their seed, no plan is read.
 
     Args:
-        beside: the path of a setting that has its own column, and so stands in no name.
+        beside: the paths of the settings that have their own columns, and so stand in no name.
     """
     experiments: dict[str, dict[tuple[str, ...], Entry]] = {}
     for entry in sorted(runs, key=lambda entry: entry.created_ns):
@@ -41,7 +41,7 @@ def name_runs(runs: Sequence[Entry], plans: ListedPlans, *, beside: str = "") ->
     return RunNames([titles[entry.setup] for entry in runs], {name: words for name, words in usual.items() if words})
 
 
-def _names(runs: Sequence[StoredRun], beside: str) -> tuple[list[str], Sequence[str]]:
+def _names(runs: Sequence[StoredRun], beside: Sequence[str]) -> tuple[list[str], Sequence[str]]:
     """A whole title for each of some runs of one experiment, and the values that these leave out."""
     from splitbrain.experiments.compare.titles import name_designs  # lazy: it takes longer than most lists
 
@@ -49,7 +49,7 @@ def _names(runs: Sequence[StoredRun], beside: str) -> tuple[list[str], Sequence[
     distinct = {_identity(setup): setup for setup in setups}
     names = name_designs([{"": setup} for setup in distinct.values()])
     places = {identity: place for place, identity in enumerate(distinct)}
-    in_column = {word for setting in names.settings if setting.path == beside for word in setting.words}
+    in_column = {word for setting in names.settings if setting.path in beside for word in setting.words}
     titles = []
     for run, setup in zip(runs, setups, strict=True):
         place, scenario = places[_identity(setup)], scenario_of(run.plan)

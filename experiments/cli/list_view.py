@@ -6,7 +6,7 @@ from textwrap import wrap
 import click
 from rich.console import Console
 
-from splitbrain.experiments.cli.list_columns import NO_ANSWERS, columns_of, measure_no_answers, sort_name
+from splitbrain.experiments.cli.list_columns import NO_ANSWERS, columns_of, measure_no_answers
 from splitbrain.experiments.cli.list_names import name_runs
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
@@ -29,10 +29,9 @@ DISPENSABLE = {"fabric": 50, "created_ns": 50, "availability": 32, "seed": 30, T
 """The columns in the order in which a terminal drops them, each until so many characters of a name fit on a line."""
 
 
-def print_runs(out: Console, runs: Sequence[Entry], plans: ListedPlans, sort: str | None) -> None:
+def print_runs(out: Console, runs: Sequence[Entry], plans: ListedPlans, sorted_by: Sequence[str]) -> None:
     """Print a line for each run. On a terminal a long name continues below, so that none of its values is lost."""
     measure_no_answers(runs, plans)
-    sorted_by = sort_name(sort or "")
     columns, names = columns_of(runs, plans, sorted_by), name_runs(runs, plans, beside=sorted_by)
     cells = {column.name: [column.title, *map(column.text, runs)] for column in columns}
     cells[NAME][1:] = names.titles
@@ -51,7 +50,7 @@ def print_runs(out: Console, runs: Sequence[Entry], plans: ListedPlans, sort: st
         out.print(one_line(f"{experiment}, unless its name differs: {' '.join(words)}"), soft_wrap=True)
 
 
-def _narrowed(natural: Mapping[str, int], room: int, *, kept: str) -> dict[str, int]:
+def _narrowed(natural: Mapping[str, int], room: int, *, kept: Sequence[str]) -> dict[str, int]:
     """The widths of the columns that fit. Tags are shortened, then columns are left out, and the name gets the rest."""
     widths = {name: min(width, NARROWEST) if name in (NAME, TAGS) else width for name, width in natural.items()}
 
@@ -59,7 +58,7 @@ def _narrowed(natural: Mapping[str, int], room: int, *, kept: str) -> dict[str, 
         return room + len(GAP) - sum(width + len(GAP) for width in widths.values())
 
     for name, wanted in DISPENSABLE.items():
-        if name in widths and name != kept and widths[NAME] + spare() < min(natural[NAME], wanted):
+        if name in widths and name not in kept and widths[NAME] + spare() < min(natural[NAME], wanted):
             del widths[name]
     for name in (NAME, TAGS):
         if name in widths:

@@ -10,9 +10,15 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically, write_output
-from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
+from splitbrain.experiments.cli.filter_options import (
+    baseline_option,
+    filter_in,
+    filter_options,
+    metric_option,
+    sort_option,
+)
 from splitbrain.experiments.cli.last_group import last_group
-from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned
+from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned, with_sort
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.named import is_baseline_chosen, select_sides
 from splitbrain.experiments.results.store import StoredRun, find_runs
@@ -53,6 +59,7 @@ class _Subject(NamedTuple):
 @click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
 @baseline_option
 @metric_option
+@sort_option
 @filter_options
 @store_option
 @answering
@@ -71,26 +78,29 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report @last --open
     splitbrain report -o group.html
     splitbrain report @last-group~1 @last-group
-    splitbrain report --since 7d
+    splitbrain report --since 7d --sort -availability
     """
     check_ending(out, "html", option="--out")
     filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())
+    sort = chosen.get("sort", ())
     is_chosen = filters != NO_FILTER or baseline is not None
     if not names and filters == NO_FILTER:
         names = [last_group(store)]
     if len(names) == 1 and Path(names[0]).suffix in (".yaml", ".yml"):
-        if is_chosen or metrics:
-            raise BadRequest("filters, --baseline and --metric are for stored runs; name a run or a group")
+        if is_chosen or metrics or sort:
+            raise BadRequest("filters, --sort, --baseline and --metric are for stored runs; name a run or a group")
         path = out or Path(names[0]).with_suffix(".html")
         return _written(_file_page(names[0], store), path, is_named=out is not None, show=show)
     if is_chosen or len(names) > 1:
         subject = _comparison(store, names, filters, baseline=baseline, metrics=metrics)
     else:
-        subject = _run_or_group(store, names[0], metrics)
+        subject = _run_or_group(store, names[0], metrics, is_sorted=bool(sort))
     if steps and not subject.is_run:
         raise BadRequest("--steps shows one run; name it alone, such as @last")
     if metrics and len(subject.sides) == 1:
         raise BadRequest("--metric chooses what is compared, and these runs are of one design; name others too")
+    if sort and len(subject.sides) == 1:
+        raise BadRequest("--sort orders designs, and these runs are of one design; name others too")
     runs = [run for side in subject.sides for run in side.runs]
     path = out or subject.path
     with writing(path.absolute()):
@@ -99,9 +109,10 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
         else:
             page = bundle.with_runs(
                 subject.sides,
-                subject.commands,
+                with_sort(subject.commands, sort),
                 lost=subject.lost,
                 metrics=metrics,
+                sort=sort,
                 is_baseline_chosen=subject.is_baseline_chosen,
             )
     ids = [run.origin.run for run in runs]
@@ -122,13 +133,14 @@ def _comparison(
     return subject._replace(is_baseline_chosen=is_baseline_chosen(sides, names, baseline=baseline, filters=filters))
 
 
-def _run_or_group(store: Path, name: str, metrics: Sequence[str]) -> _Subject:
+def _run_or_group(store: Path, name: str, metrics: Sequence[str], *, is_sorted: bool) -> _Subject:
     runs = find_runs(store, name)
     lost = lost_runs(runs, name)
     if len(runs) == 1 and not lacks_others(runs[0], name):
         return _Subject([Runs(name, runs)], lost, {}, runs[0].path / REPORT, is_run=True)
     path = store / f"report-{runs[0].origin.group}.html"
-    subject = _Subject(sides_of_group(runs, lost), lost, group_command(store, name, runs, metrics), path)
+    command = group_command(store, name, runs, metrics, is_sorted=is_sorted)
+    subject = _Subject(sides_of_group(runs, lost), lost, command, path)
     return subject._replace(is_baseline_chosen=is_baseline_chosen(subject.sides, [name], baseline=None))
 
 

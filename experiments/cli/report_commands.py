@@ -26,9 +26,11 @@ def _pinned_among(runs: Sequence[StoredRun], name: str) -> str:
     return first.origin.run if len(runs) == 1 and not lacks_others(first, name) else first.origin.group
 
 
-def group_command(store: Path, name: str, runs: Sequence[StoredRun], metrics: Sequence[str]) -> dict[str, str]:
+def group_command(
+    store: Path, name: str, runs: Sequence[StoredRun], metrics: Sequence[str], *, is_sorted: bool = False
+) -> dict[str, str]:
     """The command for the page of one name, which stands for `runs`, under its title."""
-    return _command(["compare" if metrics else "show", _pinned_among(runs, name)], store, metrics)
+    return _command(["compare" if metrics or is_sorted else "show", _pinned_among(runs, name)], store, metrics)
 
 
 def compare_command(
@@ -50,6 +52,12 @@ def compare_command(
     if baseline is not None:
         words += ["--baseline", _pinned_baseline(store, baseline)]
     return _command(words, store, metrics)
+
+
+def with_sort(commands: dict[str, str], sort: Sequence[str]) -> dict[str, str]:
+    """The commands with these values of `--sort`."""
+    options = "".join(f" --sort {_quoted(keys)}" for keys in sort)
+    return {title: command + options for title, command in commands.items()}
 
 
 def _pinned_baseline(store: Path, baseline: str) -> str:

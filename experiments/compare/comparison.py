@@ -220,6 +220,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     released_titles: dict[str, str] = {}  # by letter: see `with_released_titles`
     runs: Mapping[str, Sequence[StoredRun]] = {}  # by letter: all of each side, also those without a partner
     requested: tuple[str, ...] = ()  # the metrics that the user chose, if any
+    sort: tuple[str, ...] = ()  # the values of `--sort`, which order the table of designs and nothing else
     is_baseline_chosen: bool = False  # whether the user named a baseline or a tag
     harms: tuple[SidesTable, ...] = ()  # none if the runs have no history, or the command names the metrics
     named: tuple[str, ...] = ()  # the metrics that get a row below those tables even without a change
@@ -266,6 +267,10 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def with_baseline(self, *, is_chosen: bool) -> "Comparison":
         """A copy that knows whether the user chose its baseline."""
         return msgspec.structs.replace(self, is_baseline_chosen=is_chosen)
+
+    def with_sort(self, sort: Sequence[str]) -> "Comparison":
+        """A copy whose table of designs is sorted by these values of `--sort`."""
+        return msgspec.structs.replace(self, sort=tuple(sort))
 
     def with_released_titles(self) -> "Comparison":
         """A copy whose sides have the titles by which scripts know them in the JSON."""

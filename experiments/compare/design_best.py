@@ -7,7 +7,7 @@ a *closed loop* wait for each answer before they send again; those in an *open l
 from collections.abc import Mapping, Sequence
 from itertools import product
 from statistics import median
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.design_rows import Case, DesignRow
 from splitbrain.experiments.compare.design_values import SLOW, DesignColumn, Value
@@ -21,6 +21,13 @@ FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p
 CLEAR_FACTOR = 1.1  # two throughputs clearly differ if one is more than this many times the other
 
 _BySeed: TypeAlias = Mapping[int, Summary]
+
+
+class _Answers(NamedTuple):
+    """What tells how many requests a row answers."""
+
+    clients: int | None  # in closed loops; None if all its loops are open
+    by_failure: Mapping[str, _BySeed]  # each at its worst place
 
 
 def with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
@@ -38,6 +45,35 @@ def with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
     return column._replace(values=tuple(values))
 
 
+def favours_fewer_answers(column: DesignColumn) -> bool:
+    """Whether a column covers only the answered requests."""
+    return column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_")
+
+
+def tiers_by_answers(rows: Sequence[DesignRow]) -> list[int]:
+    """A tier for each row, from 0. One that answers clearly fewer requests than another of its point has a later tier.
+
+    Two rows may each answer fewer than the other, under different failures. So the next tier is always that of the
+    rows that the fewest of the remaining ones surpass.
+    """
+    answers = [_answers_of(row) for row in rows]
+    answering_more: dict[int, set[int]] = {}
+    for index, row in enumerate(rows):
+        rivals = (other for other in range(len(rows)) if other != index and rows[other].point == row.point)
+        answering_more[index] = {other for other in rivals if _answers_fewer(answers[index], answers[other])}
+
+    tiers = [0] * len(rows)
+    for point in dict.fromkeys(row.point for row in rows):
+        left = {index for index, row in enumerate(rows) if row.point == point}
+        while left:
+            counts = {index: len(answering_more[index] & left) for index in left}
+            least = min(counts.values())
+            left = {index for index in left if counts[index] > least}
+            for index in left:
+                tiers[index] += 1
+    return tiers
+
+
 def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[DesignRow]) -> list[int]:
     """The rows that have the best value, or read the same. If none of those may win, the second best does not."""
     # A lower bound can't win, since the true value may be any larger.
@@ -52,8 +88,9 @@ def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[D
     if any(exact[index].is_bad and not exact[index].number for index in tied):
         return []  # every row has a loss, which a best median of 0 would deny
 
-    if column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_"):
-        tied = [index for index in tied if not any(_answers_fewer(rows[index], rows[other]) for other in rivals)]
+    if favours_fewer_answers(column):
+        answers = {index: _answers_of(rows[index]) for index in rivals}
+        tied = [index for index in tied if not any(_answers_fewer(answers[index], other) for other in answers.values())]
         if all(exact[index].number != best.number for index in tied):
             return []
     return [index for index in tied if _may_win(rows[index], column)]
@@ -92,13 +129,16 @@ def _may_win(row: DesignRow, column: DesignColumn) -> bool:
     return not any(finding.word == "better" for finding in row.verdict.unearned)
 
 
-def _answers_fewer(row: DesignRow, other: DesignRow) -> bool:
+def _answers_of(row: DesignRow) -> _Answers:
+    return _Answers(_clients_of_closed_loops(row), _worst_case_by_failure(row))
+
+
+def _answers_fewer(row: _Answers, other: _Answers) -> bool:
     """Whether a row answers clearly fewer requests than another under any failure, each at its worst place."""
     # Fewer clients send fewer requests, so rates count only between closed loops of one size.
-    clients = _clients_of_closed_loops(row)
-    by_rate = clients is not None and clients == _clients_of_closed_loops(other)
+    by_rate = row.clients is not None and row.clients == other.clients
 
-    cases, other_cases = _worst_case_by_failure(row), _worst_case_by_failure(other)
+    cases, other_cases = row.by_failure, other.by_failure
     pairs = [(case, other_cases[failure]) for failure, case in cases.items() if failure in other_cases]
     for by_seed, other_by_seed in pairs or product(cases.values(), other_cases.values()):
         if _has_fewer_answers(by_seed, other_by_seed, by_rate=by_rate):

@@ -75,7 +75,7 @@ def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
     columns += [column for column in _service_columns(rows) if column.name not in named_metrics]
     # A metric and a loss may count the same anomaly under different names, so their numbers are compared.
     shown_counts = [column.numbers for column in named_columns if anomaly_of_metric(column.name)]
-    columns += [column for column in _anomaly_columns(rows) if column.numbers not in shown_counts]
+    columns += [column for column in anomaly_columns(rows) if column.numbers not in shown_counts]
     return columns
 
 
@@ -233,7 +233,7 @@ def _calm_or_first_case(row: DesignRow) -> Case:
     return row.cases[0]
 
 
-def _anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """A column for each kind of loss or doubling, such as `writes lost`, and then for each other anomaly."""
     losses: list[Stated] = []
     for row in rows:

@@ -9,7 +9,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.design_blocks import Steps, all_blocks, shown_blocks, steps_of
 from splitbrain.experiments.compare.design_table import DesignTable, design_table
 from splitbrain.experiments.compare.spared_harms import spared_line
-from splitbrain.experiments.compare.whole_runs import whole_runs
+from splitbrain.experiments.compare.whole_runs import whole_runs, with_results_first
 from splitbrain.experiments.results.harms.blocks.block import Block
 from splitbrain.experiments.results.harms.blocks.lines import block_lines
 from splitbrain.experiments.results.harms.blocks.markdown import block_markdown
@@ -26,6 +26,11 @@ class DesignScreen(NamedTuple):
     blocks: Sequence[Block]  # none without faults
     table: Block
     notes: Sequence[str]
+    order_note: str = ""  # empty unless the user sorted the table
+
+    @property
+    def all_notes(self) -> Sequence[str]:
+        return [self.order_note, *self.notes] if self.order_note else self.notes
 
     def block_lines(self, width: int) -> list[Text]:
         """The blocks for a terminal. Empty lines stand between them, except between those of one line."""
@@ -41,8 +46,9 @@ class DesignScreen(NamedTuple):
         return lines
 
     def table_lines(self, width: int) -> list[Text]:
-        notes = [Text(line, "dim") for note in self.notes for line in wrapped(note, width)]
-        return [*block_lines(self.table, width), *notes] if self.table.groups else notes
+        notes = [Text(line, "dim") for note in self.all_notes for line in wrapped(note, width)]
+        table = with_results_first(self.table) if self.order_note else self.table
+        return [*block_lines(table, width), *notes] if table.groups else notes
 
     def block_markdown(self) -> Iterator[str]:
         for block in self.blocks:
@@ -52,7 +58,7 @@ class DesignScreen(NamedTuple):
         """It begins with an empty line."""
         if self.table.groups:  # runs without requests may have no value
             yield from block_markdown(self.table)
-        yield from paragraphs(self.notes)
+        yield from paragraphs(self.all_notes)
 
 
 def design_screen(table: DesignTable) -> DesignScreen:
@@ -62,9 +68,9 @@ def design_screen(table: DesignTable) -> DesignScreen:
     notes = [*_on_places(steps), *filter(None, [spared_line(steps), *_on_lag(steps)]), *table.notes]
     if all(block.title == CALM for block in blocks) and len(steps) == 1:
         calm = blocks[0] if blocks and not table.is_requested else None
-        return DesignScreen([], whole_runs(table, calm=calm), notes)
+        return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note)
     title = ALL_SCENARIOS if any(row.has_failures for row in table.rows) else WHOLE_RUNS
-    return DesignScreen(blocks, whole_runs(table, title), notes)
+    return DesignScreen(blocks, whole_runs(table, title), notes, table.order_note)
 
 
 def _on_places(steps: Sequence[Steps]) -> list[str]:

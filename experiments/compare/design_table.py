@@ -3,7 +3,8 @@
 `run`, `sweep`, `compare`, Markdown, the page, the UI and data frames all show this one table.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from types import MappingProxyType
 from typing import Any, NamedTuple, TypeVar
 
 from splitbrain.experiments.compare.comparison import Comparison
@@ -34,13 +35,15 @@ class ShortNames(NamedTuple):
 class DesignTable(NamedTuple):
     """Sides beside their settings, metrics and outcomes."""
 
-    rows: tuple[DesignRow, ...]  # in the order of their values
+    rows: tuple[DesignRow, ...]  # in the order of their values, unless `sorted_by` has keys
     settings: tuple[Setting, ...]  # each has a value for each row
     columns: tuple[DesignColumn, ...]  # for programs; each has a value for each row
     shown: tuple[DesignColumn, ...] = ()  # for people
     notes: tuple[str, ...] = ()  # the lines below the table: a legend, and doubts
     has_outcomes: bool = False  # whether people see them; against a baseline that nobody chose, they say little
     is_requested: bool = False  # whether the user chose the metrics
+    sorted_by: Mapping[str, bool] = MappingProxyType({})  # by the name of each key, whether it descends
+    order_note: str = ""  # a line that says so
 
     @property
     def time_served(self) -> DesignColumn | None:
@@ -80,7 +83,7 @@ class DesignTable(NamedTuple):
             "settings": [setting.path for setting in self.settings],
             "columns": columns,
             "rows": rows,
-            "notes": list(self.notes),
+            "notes": [self.order_note, *self.notes] if self.order_note else list(self.notes),
         }
 
     def _row_to_json(self, index: int) -> dict[str, Any]:
@@ -114,7 +117,10 @@ def has_design_table(comparison: Comparison) -> bool:
 
 
 def design_table(comparison: Comparison, *, with_outcomes: bool = False) -> DesignTable:
-    """The table of any number of sides. It has outcomes if the user chose its baseline, or `with_outcomes`."""
+    """The table of any number of sides. It has outcomes if the user chose its baseline, or `with_outcomes`.
+
+    Raises: BadRequest if the comparison is to be sorted by an unknown key.
+    """
     names = comparison.names
     assert names is not None  # only the parts of a comparison have none
     rows = rows_of(comparison)
@@ -131,7 +137,7 @@ def design_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desi
     notes = ["; ".join(_legend(comparison, rows)), *_doubts(comparison, rows, has_outcomes=has_outcomes)]
     if names.usual:
         notes.insert(0, f"unless a row says otherwise: {' '.join(names.usual)}")
-    return DesignTable(
+    table = DesignTable(
         rows=tuple(rows),
         settings=tuple(settings),
         columns=tuple(columns),
@@ -140,6 +146,11 @@ def design_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desi
         has_outcomes=has_outcomes,
         is_requested=bool(comparison.requested),
     )
+    if not comparison.sort:
+        return table
+    from splitbrain.experiments.compare.design_order import sorted_table  # lazy: only `--sort` needs it
+
+    return sorted_table(table, comparison.sort)
 
 
 def _legend(comparison: Comparison, rows: Sequence[DesignRow]) -> list[str]:

@@ -40,7 +40,8 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
     measured = list(_measured_groups(columns))
     main_groups = [*_results(table, "check"), *measured, *_results(table, "expectation"), *_outcomes(table)]
     if calm:
-        main_groups = _with_calm(main_groups, calm.groups, named={column.name for column in columns if column.is_named})
+        named = {column.name for column in columns if column.is_named}
+        main_groups = _with_calm(main_groups, calm.groups, named={*named, *table.sorted_by})
         columns = [column for column in columns if any(group.name == column.name for group in main_groups)]
     main_groups = [*_runs_kept(table), *main_groups]
     corner, names = table.short_names
@@ -66,12 +67,23 @@ def _runs_kept(table: DesignTable) -> Iterator[Group]:
         yield single_column(RUNS_KEPT, RUNS_KEPT, entries)
 
 
+def with_results_first(block: Block) -> Block:
+    """The table with checks and expectations beside the names, where no narrow screen parts them from a ranking."""
+    groups = sorted(block.groups, key=lambda group: group.name not in ("checks", "expectations"))
+    return block._replace(groups=tuple(groups))
+
+
+def _drawn(column: DesignColumn) -> Column:
+    """A column that shares its group with others."""
+    return Column(column.subject, tuple(map(_entry, column.values)), column.name)
+
+
 def _measured_groups(columns: Sequence[DesignColumn]) -> Iterator[Group]:
     """A group for each column, but one for all that are of the run without a fault."""
     for column in columns:
         if not column.is_calm:
             yield single_column(column.name, column.title, map(_entry, column.values))
-    of_calm = [Column(column.subject, tuple(map(_entry, column.values))) for column in columns if column.is_calm]
+    of_calm = [_drawn(column) for column in columns if column.is_calm]
     if of_calm:
         yield Group(CALM, CALM, tuple(of_calm))
 
@@ -83,7 +95,7 @@ def _worst_seeds(columns: Sequence[DesignColumn]) -> Iterator[Group]:
         seeds = [value.worst.value if value.worst else None for value in column.values]
         if any(seeds):
             entries = (Entry(seed.text, seed.number) if seed else BLANK for seed in seeds)
-            of_worst.append(Column(column.subject or column.title, tuple(entries)))
+            of_worst.append(Column(column.subject or column.title, tuple(entries), column.name))
     if of_worst:
         yield Group(WORST_SEED, WORST_SEED, tuple(of_worst))
 
@@ -115,10 +127,7 @@ def _with_calm(of_table: Sequence[Group], of_calm: Sequence[Group], *, named: Co
 
 def _results(table: DesignTable, kind: str) -> Iterator[Group]:
     """The checks that some run does not pass, or the expectations."""
-    columns = []
-    for column in table.shown:
-        if column.kind == kind:
-            columns.append(Column(column.subject, tuple(map(_entry, column.values))))
+    columns = [_drawn(column) for column in table.shown if column.kind == kind]
     if columns:
         yield results_group(kind, columns)
 
@@ -136,4 +145,5 @@ def _settings(table: DesignTable) -> Iterator[Group]:
     for setting in table.settings:
         is_in_names = all(word in row.title.split() for word, row in zip(setting.words, table.rows, strict=True))
         if not is_in_names and setting.texts != labels:
-            yield single_column(setting.path, setting.title, map(Entry, setting.texts)).optional()
+            group = single_column(setting.path, setting.title, map(Entry, setting.texts))
+            yield group if setting.path in table.sorted_by else group.optional()

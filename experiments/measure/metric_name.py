@@ -1,5 +1,6 @@
 """The name of a metric with its labels. Files and summaries have it as text: `latency_p99_ms[region=eu,op=read]`."""
 
+from collections.abc import Collection
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -30,3 +31,14 @@ class MetricName(NamedTuple):
     def __str__(self) -> str:
         labels = ",".join(f"{label}={value}" for label, value in self.labels)
         return f"{self.metric}[{labels}]" if labels else self.metric
+
+
+def same_metric(text: str, names: Collection[str]) -> str | None:
+    """The one of some metrics' names that a text means, whatever the order of its labels; None if there is none."""
+    if text in names:
+        return text
+    wanted = MetricName.parse(text.replace(", ", ","))
+    for name in map(MetricName.parse, names):
+        if name.metric == wanted.metric and set(name.labels) == set(wanted.labels):
+            return str(name)
+    return None

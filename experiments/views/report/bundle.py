@@ -36,11 +36,19 @@ def with_runs(
     *,
     lost: Sequence[str] = (),
     metrics: Sequence[str] = (),
+    sort: Sequence[str] = (),
     is_baseline_chosen: bool = False,
 ) -> Page:
     """`sides_page` with the runs' pages, or `survival_page`. An unreadable run is only counted. Raises DamagedRun."""
     survival = survival_page(
-        sides, commands, stored_scene, pages={}, lost=lost, metrics=metrics, is_baseline_chosen=is_baseline_chosen
+        sides,
+        commands,
+        stored_scene,
+        pages={},
+        lost=lost,
+        metrics=metrics,
+        sort=sort,
+        is_baseline_chosen=is_baseline_chosen,
     )
     if survival:
         return survival
@@ -71,7 +79,9 @@ def with_runs(
         shortened.append("The runs' pages hold only some of their messages: those around anomalies and faults.")
     addresses = {run: f"#run-{run}" for run in templates}
     drawn = Drawn(addresses, timelines, scenes, shortened)
-    page = sides_page(sides, commands, drawn, lost=lost, metrics=metrics, is_baseline_chosen=is_baseline_chosen)
+    page = sides_page(
+        sides, commands, drawn, lost=lost, metrics=metrics, sort=sort, is_baseline_chosen=is_baseline_chosen
+    )
     return page._replace(inner=tuple(templates.values()))
 
 

@@ -62,6 +62,7 @@ def sides_page(
     *,
     lost: Sequence[str] = (),
     metrics: Sequence[str] = (),
+    sort: Sequence[str] = (),
     is_baseline_chosen: bool = False,
 ) -> Page:
     """The whole page: the answer, then the charts over time, the checks and the details.
@@ -69,11 +70,12 @@ def sides_page(
     Args:
         lost: a line for each run that the sides lack.
         metrics: those that are compared, in place of the usual ones.
+        sort: the values of `--sort`, for the table of designs.
         is_baseline_chosen: whether the user named the baseline, so that a table of designs has outcomes.
     """
     sides = list(map(completed, sides))
     comparison, left_out = compared(sides, metrics, lost, with_shift=len(sides) <= changes.MOST_DETAILED)
-    comparison = comparison and comparison.with_baseline(is_chosen=is_baseline_chosen)
+    comparison = comparison and comparison.with_baseline(is_chosen=is_baseline_chosen).with_sort(sort)
     columns = columns_of(sides, comparison)
     runs = [run for column in columns for run in column.runs]
     outcome = group_outcome(runs, lost)
@@ -188,8 +190,10 @@ def answer_of(
         table = design_table(comparison)
         banner = _banner(results, outcome, problems) if is_of_group else problems
         screen = design_screen(table)
-        above_blocks = banner, design_view(screen), changes.warnings(comparison), failures
+        above_blocks = banner, design_view(table, screen), changes.warnings(comparison), failures
         return above_blocks, blocks_view(screen.blocks), design_charts(table, pages)
+    if comparison.sort:
+        design_table(comparison)  # two sides have no table, but an unknown key is refused all the same
     requested = changes.requested(comparison) if comparison.requested else None
     settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
     if is_of_group:

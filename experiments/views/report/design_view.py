@@ -2,32 +2,52 @@
 
 from collections.abc import Callable, Sequence
 
+from splitbrain.experiments.compare.design_order import Orders, failures_by_row
 from splitbrain.experiments.compare.design_screen import DesignScreen
+from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.results.harms.blocks.arranged import Arranged, Band, Row, arranged
-from splitbrain.experiments.results.harms.blocks.block import Block, Group
+from splitbrain.experiments.results.harms.blocks.block import Block, Column, Group
+from splitbrain.experiments.views.report.design_headings import Control, Headings, sort_button
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 
 BEST = "green: the best value of a column"
+FAILED = "✗: a failed check, a loss, a missed expectation or an untested step"
 
 
 def design_view(
+    table: DesignTable,
     screen: DesignScreen,
     *,
     name_of: Callable[[Row], Child] = lambda row: row.name,
-    title_of: Callable[[Group], Child] = lambda group: group.title,
+    control: Control = sort_button,
 ) -> Markup:
-    """The table of whole runs with its notes. The UI passes names and titles that are links."""
+    """The table of whole runs with its notes. The UI passes names that are links, and links that sort."""
     view = arranged(screen.table)
-    has_best = any(entry.style == "best" for row in view.bands[0].rows for entry in row.entries)
-    notes = [BEST, *screen.notes] if has_best else screen.notes
+    (band,) = view.bands
+    headings = Headings(Orders(table, screen.table), control)
+    failures = failures_by_row(table)
+    rows = []
+    for row in band.rows:
+        (index,) = row.designs
+        name = h("th", _failure_mark(failures[index]), name_of(row), scope="row")
+        rows.append(h("tr", name, _entries(band, row), data_place=table.rows[index].place))
+    has_best = any(entry.style == "best" for row in band.rows for entry in row.entries)
+    legend = "; ".join(text for text, is_needed in ((BEST, has_best), (FAILED, any(failures))) if is_needed)
     return h(
         "div",
         h("h2", view.title) if view.title else None,
-        _table(view, "designs", name_of=name_of, title_of=title_of),
+        _table(view, "designs", _head(band, headings.corner(band), headings.cell), rows),
+        h("p", screen.order_note, cls="note", id="order", role="status"),
         _remarks(view),
-        [h("p", with_code(note), cls="note") for note in notes],
+        [h("p", with_code(note), cls="note") for note in (legend, *screen.notes) if note],
         id="designs",
     )
+
+
+def _failure_mark(titles: Sequence[str]) -> Markup | None:
+    """It stands beside the name, since the columns that tell more may be scrolled out of view."""
+    label = f"failed: {', '.join(titles)}"
+    return h("span", cls="failure-mark", role="img", title=label, aria_label=label) if titles else None
 
 
 def blocks_view(blocks: Sequence[Block]) -> Markup | None:
@@ -38,27 +58,38 @@ def blocks_view(blocks: Sequence[Block]) -> Markup | None:
         if view.words_of_all:
             body: Child = h("p", h("b", view.title), f": {view.words_of_all}")
         else:
-            body = h("h3", view.title), _table(view, "block")
+            body = h("h3", view.title), _block_table(view)
         elements.append(h("div", body, _remarks(view)))
     return h("div", h("h2", "Step by step"), elements, id="blocks") if elements else None
 
 
-def _table(
-    view: Arranged,
-    cls: str,
-    *,
-    name_of: Callable[[Row], Child] = lambda row: row.name,
-    title_of: Callable[[Group], Child] = lambda group: group.title,
-) -> Markup:
+def _block_table(view: Arranged) -> Markup:
     (band,) = view.bands
-    titles = [h("th", title_of(group), scope="colgroup", colspan=len(group.columns)) for group in band.groups]
     corner = h("th", band.corner, scope="col") if band.corner else h("td")
-    head = [h("tr", corner, titles or h("td"))]
+    rows = [h("tr", h("th", row.name, scope="row"), _entries(band, row)) for row in band.rows]
+    return _table(view, "block", _head(band, corner, _plain_heading), rows)
+
+
+def _plain_heading(group: Group, column: Column) -> Markup:
+    return h("th", column.head, scope="col") if column.head else h("th", group.title, scope="colgroup", colspan=1)
+
+
+def _head(band: Band, corner: Markup, heading_of: Callable[[Group, Column], Markup]) -> list[Markup]:
+    """The titles, and below them any heads. A column's heading is its head, or else the title of its group."""
+    titles, heads = [], []
+    for group in band.groups:
+        if len(group.columns) == 1 and not group.columns[0].head:
+            titles.append(heading_of(group, group.columns[0]))
+        else:
+            titles.append(h("th", group.title, scope="colgroup", colspan=len(group.columns)))
+        heads += [heading_of(group, column) if column.head else h("td") for column in group.columns]
+    rows = [h("tr", corner, titles or h("td"))]
     if any(band.heads):
-        head.append(
-            h("tr", h("td"), [h("th", text, scope="col") if text else h("td") for text in band.heads], cls="heads")
-        )
-    rows = [h("tr", h("th", name_of(row), scope="row"), _entries(band, row)) for row in band.rows]
+        rows.append(h("tr", h("td"), heads, cls="heads"))
+    return rows
+
+
+def _table(view: Arranged, cls: str, head: Sequence[Markup], rows: Sequence[Markup]) -> Markup:
     element = h("table", h("thead", head), h("tbody", rows), cls=cls)
     return h("div", element, cls="scroll", tabindex="0", role="region", aria_label=view.title or "Table of designs")
 

@@ -22,6 +22,7 @@ SCRIPTS = (
     "messages.js",
     "spacetime.js",
     "scene.js",
+    "sort.js",
     "theme.js",
     "snapshot.js",
     "save_chart.js",

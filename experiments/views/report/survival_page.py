@@ -46,6 +46,7 @@ def survival_page(
     pages: Mapping[str, str],
     lost: Sequence[str],
     metrics: Sequence[str] = (),
+    sort: Sequence[str] = (),
     is_baseline_chosen: bool = False,
 ) -> Page | None:
     """The page; None unless the sides make up one group of scenarios, or each is one. Raises DamagedRun.
@@ -54,6 +55,7 @@ def survival_page(
         pages: id of a run -> the address of its page, for those that have one.
         lost: a line for each run that the sides lack.
         metrics: those that are compared, in place of the usual ones.
+        sort: the values of `--sort`, for the table of designs.
         is_baseline_chosen: as for `sides_page`.
     """
     runs = [run for side in sides for run in side.runs]
@@ -67,7 +69,7 @@ def survival_page(
     comparison, not_compared = None, list[str]()
     if not is_group or _are_designs(sides):
         comparison, not_compared = compared(sides, metrics, lost, with_shift=False)
-        comparison = comparison and comparison.with_baseline(is_chosen=is_baseline_chosen)
+        comparison = comparison and comparison.with_baseline(is_chosen=is_baseline_chosen).with_sort(sort)
     if metrics and comparison is None:  # they compare the failures of one design
         return None
     chosen = None if is_group else comparison

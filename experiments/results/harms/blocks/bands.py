@@ -50,20 +50,16 @@ def one_band(block: Block, width: int) -> list[Group]:
 def _name_width(block: Block, width: int) -> int:
     """The width that the names claim. They give up some if that keeps the first groups together."""
     fitting = [size for size in map(cell_len, (block.corner, *block.designs)) if size <= MOST_NAME_WIDTH]
-    together = [_forms(group)[-1] for group in block.groups[: block.together]]
+    together = [group.forms[-1] for group in block.groups[: block.together]]
     wanted = max([LEAST_NAME_WIDTH, *fitting])
     left = width - width_of(together, is_folded=True)
     return min(wanted, left) if left >= LEAST_NAME_WIDTH else wanted
 
 
-def _forms(group: Group) -> list[Group]:
-    return [group, *_forms(group.narrower)] if group.narrower else [group]
-
-
 def _choice(group: Group, room: int) -> _Choice:
     if group.prefers_band and _fits([group], room):
         return _Choice([group])
-    return _Choice(_forms(group))
+    return _Choice(group.forms)
 
 
 def _fitted(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:

@@ -26,6 +26,7 @@ ZERO = Entry("0", 0)
 class Column(NamedTuple):
     head: str  # below the title of its group; it may be empty if it is the only column there
     entries: tuple[Entry, ...]
+    name: str = ""  # of the column of the table of designs that it draws, if its group has another
 
 
 class Remark(NamedTuple):
@@ -50,6 +51,11 @@ class Group(NamedTuple):
     narrower: "Group | None" = None  # takes its place if the block is too wide
     prefers_band: bool = False  # whether it rather pushes other groups into a further band than be narrowed
     is_by_users: bool = False  # whether it tells some users from others
+
+    @property
+    def forms(self) -> list["Group"]:
+        """Itself and its narrower forms, from the widest."""
+        return [self, *self.narrower.forms] if self.narrower else [self]
 
     def optional(self) -> "Group":
         """A copy that is left out if the block is too wide."""
@@ -111,7 +117,7 @@ def results_group(noun: str, columns: Sequence[Column]) -> Group:
     name = f"{noun}s"
     if len(columns) == 1:
         (only,) = columns
-        return single_column(name, f"{noun} {only.head}", only.entries)
+        return Group(name, f"{noun} {only.head}", (only._replace(head=""),))
     worst_entries = []
     remarks = []
     for design, entries in enumerate(zip(*(column.entries for column in columns), strict=True)):

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from flask import request
 
+from splitbrain.experiments.compare.design_order import Orders, sorted_table
 from splitbrain.experiments.compare.design_screen import design_screen
 from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.compare.designs import table_of_sides
@@ -12,23 +13,22 @@ from splitbrain.experiments.compare.split import split_runs
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.scenario import PLACE, SCENARIO
 from splitbrain.experiments.results.harms.blocks.arranged import Row as TableRow
-from splitbrain.experiments.results.harms.blocks.block import Group
-from splitbrain.experiments.results.overview.readings import ANSWERED, P50, P99
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.text.sort_keys import SortKey
 from splitbrain.experiments.tools.ui.layout import changed_address
 from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.tools.ui.rows import Row
 from splitbrain.experiments.tools.ui.served import served_entries, store
 from splitbrain.experiments.tools.ui.table.listing import Listing, matching_folders
+from splitbrain.experiments.views.report.design_headings import direction_of
 from splitbrain.experiments.views.report.design_view import design_view
-from splitbrain.experiments.views.report.markup import Child, h
+from splitbrain.experiments.views.report.markup import Child, Markup, h
 
 ENOUGH_RUNS = 150  # the table takes no older designs after so many runs, since it reads them all
 MOST_RUNS = 1_000  # of the newest group, which it takes whole up to this size
-ALWAYS_SHOWN = (ANSWERED, P50, P99)
 
 
 class _Compared(NamedTuple):
@@ -47,8 +47,12 @@ def designs_table(listing: Listing) -> Child:
         table, left_out = _compared(entries, _chosen_metrics(listing, entries))
     except (BadRequest, StoreError) as error:
         return h("p", f"No table of designs: {error}.", cls="empty", role="alert")
-    table = _sorted(table, listing)
     notes = [f"Left out: {reason}." for reason in left_out]
+    if sort := request.args.get("sort"):
+        try:
+            table = sorted_table(table, [sort])
+        except BadRequest as error:  # the key may be of runs that a filter has since left out
+            notes.append(f"Not sorted: {error}")
     if older := sum(map(len, matching)) - len(entries):
         notes.append(f"Left out: {counted(older, 'older run')}. Filter the runs to see their designs.")
     if unfinished := sum(entry.state != "complete" for entry in entries):
@@ -58,9 +62,10 @@ def designs_table(listing: Listing) -> Child:
     rows = [Row("variant", [by_folder[run.path.name] for run in row.runs]) for row in table.rows]
     notes += _on_partial_matches(table)
     view = design_view(
+        table,
         design_screen(table),
         name_of=lambda shown: _name(shown, rows[shown.designs[0]]),
-        title_of=lambda group: _title(group, table, listing),
+        control=_sort_link,
     )
     return h("div", view, [h("p", note, cls="note caveat") for note in notes], id="rows")
 
@@ -105,11 +110,9 @@ def _newest(designs: Sequence[Sequence[Entry]]) -> list[Sequence[Entry]]:
 
 
 def _chosen_metrics(listing: Listing, entries: Sequence[Entry]) -> tuple[str, ...]:
-    """None for the usual columns: unless the user chose some, or sorts by a metric that those may lack."""
-    sorts_by_other = listing.sort in listing.all_metrics and listing.sort not in ALWAYS_SHOWN
-    if "metric" not in request.args and not sorts_by_other:
-        return ()
-    return tuple(name for name in listing.metrics if any(name in entry.metrics for entry in entries))
+    """None for the usual columns, unless the user chose some. Sorting adds its own column, and changes no outcome."""
+    chosen = [name for name in listing.metrics if name in request.args.getlist("metric")]
+    return tuple(name for name in chosen if any(name in entry.metrics for entry in entries))
 
 
 def _compared(entries: Sequence[Entry], metrics: tuple[str, ...]) -> _Compared:
@@ -125,26 +128,12 @@ def _compared(entries: Sequence[Entry], metrics: tuple[str, ...]) -> _Compared:
     return _last[key]
 
 
-def _sorted(table: DesignTable, listing: Listing) -> DesignTable:
-    """The rows by the column that the address names, if the table has it. Those without a value come last."""
-    for column in table.shown:
-        if column.name == listing.sort:
-            sign = -1 if listing.descending else 1
-            ranks = [(number is None, sign * (number or 0)) for number in column.numbers]
-            return table.with_rows(sorted(range(len(ranks)), key=ranks.__getitem__))
-    return table
-
-
 def _name(shown: TableRow, row: Row) -> Child:
     box = h("input", type="checkbox", value=row.name, id=f"pick-{row.name}", aria_label=f"Choose {shown.name}")
     return h("span", box, cls="pick"), h("a", shown.name, href=row.page, id=f"open-{row.name}", cls="name")
 
 
-def _title(group: Group, table: DesignTable, listing: Listing) -> Child:
-    """A link that puts the best values first, or reverses that."""
-    for column in table.shown:
-        if column.name == group.name:
-            is_descending = not listing.descending if column.name == listing.sort else column.better == "higher"
-            order = f"-{column.name}" if is_descending else column.name
-            return h("a", group.title, href=changed_address(sort=order), id=f"sort-{column.name}", data_view=True)
-    return group.title
+def _sort_link(text: str, key: SortKey, orders: Orders) -> Markup:
+    """The order is in the address, so it outlasts a refresh of the table."""
+    address, direction = changed_address(sort=str(key)), direction_of(key.name, orders)
+    return h("a", text, href=address, id=f"sort-{key.name}", cls="sorts", data_view=True, data_direction=direction)

@@ -13,6 +13,7 @@ from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import OUTAGE, WORST_OUTAGE, key_metrics
 from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.text.sort_keys import sorted_indexes
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
 from splitbrain.experiments.tools.ui.rows import KINDS, Row, rows_named, rows_of
 from splitbrain.experiments.tools.ui.run_settings import differing, plans_of
@@ -150,7 +151,7 @@ def _chosen(key: str, default: list[str]) -> list[str]:
 
 
 def _sorted(rows: Sequence[Row], sort: str, *, is_metric: bool, descending: bool) -> list[Row]:
-    """Rows without a value come last in either direction."""
+    """Rows without a value come last in either direction. Of equal rows the newest is first, as in `list`."""
 
     def key(row: Row) -> Any:
         if sort in SORT_KEYS:
@@ -159,6 +160,5 @@ def _sorted(rows: Sequence[Row], sort: str, *, is_metric: bool, descending: bool
             return row.value(sort)
         return natural_order(text) if (text := row.setting(sort)) else None
 
-    keyed = [(key(row), row) for row in rows]
-    known = sorted((pair for pair in keyed if pair[0] is not None), key=lambda pair: pair[0], reverse=descending)
-    return [row for _, row in known] + [row for value, row in keyed if value is None]
+    newest_first = sorted(range(len(rows)), key=lambda index: -rows[index].first.created_ns)
+    return [rows[index] for index in sorted_indexes(newest_first, list(map(key, rows)), is_descending=descending)]
