@@ -4,7 +4,8 @@ const OPPOSITE_DIRECTION = { ascending: "descending", descending: "ascending" };
 
 /** The first click puts the best values first, and the next reverses that. */
 function sortDesigns(button) {
-  const table = button.closest("table"), [body] = table.tBodies;
+  const table = button.closest("table");
+  const [body] = table.tBodies;
   const direction = OPPOSITE_DIRECTION[button.dataset.direction] ?? button.dataset.best;
   const { places, note } = JSON.parse(button.dataset.orders)[direction];
   const rows = new Map([...body.rows].map((row) => [Number(row.dataset.place), row]));
