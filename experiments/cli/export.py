@@ -3,13 +3,19 @@
 import sys
 from collections.abc import Callable, Container, Iterator, Sequence
 from pathlib import Path
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 import click
 from rich.console import Console
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
+from splitbrain.experiments.cli.filter_options import (
+    baseline_option,
+    filter_in,
+    filter_options,
+    metric_option,
+    sort_option,
+)
 from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.measure.recording.final_phase import final_servers
 from splitbrain.experiments.results.store import find_run, find_runs, load_recording
@@ -35,6 +41,14 @@ DESIGNS = "designs"
 TABLES = (*VIEWS, DESIGNS)
 
 
+class DesignOptions(NamedTuple):
+    """The options of `compare` that shape the table of designs."""
+
+    baseline: str | None = None
+    metrics: Sequence[str] = ()
+    sort: Sequence[str] = ()
+
+
 @click.command
 @click.argument("names", metavar="RUN|GROUP...", nargs=-1)
 @click.option("--to", "to", metavar="|".join((*WRITERS, *FORMS)), required=True, help="The format.")
@@ -47,6 +61,7 @@ TABLES = (*VIEWS, DESIGNS)
 )
 @baseline_option
 @metric_option
+@sort_option
 @filter_options
 @store_option
 @answering
@@ -59,7 +74,7 @@ def export(
     have all runs of the store that match the filters. `splitbrain check FILE` reads EDN and JSON Lines.
 
     The table `runs` has a column for each setting that differs. The table `designs` is the one that `compare` shows for
-    the same names, filters, --baseline and --metric; without names and filters, that of the last group.
+    the same names, filters, --baseline, --metric and --sort; without names and filters, that of the last group.
 
     \b
     splitbrain export @last --to edn --out history.edn
@@ -69,15 +84,16 @@ def export(
     """
     if to in FORMS or to in WRITERS:
         check_ending(out, to, option="--out")
-    filters, baseline, metrics = filter_in(wanted), wanted.get("baseline"), wanted.get("metrics", ())
-    if (baseline or metrics) and table != DESIGNS:
-        raise BadRequest(f"--baseline and --metric go with --table {DESIGNS}")
+    filters = filter_in(wanted)
+    options = DesignOptions(wanted.get("baseline"), wanted.get("metrics", ()), wanted.get("sort", ()))
+    if options != DesignOptions() and table != DESIGNS:
+        raise BadRequest(f"--baseline, --metric and --sort go with --table {DESIGNS}")
     if to in FORMS:
         _check_table(table, sql)
         if out is None:
             raise BadRequest(f"--to {to} needs a file: --out FILE")
         if table == DESIGNS:
-            return _designs(store, names, filters, form=FORMS[to], out=out, baseline=baseline, metrics=metrics)
+            return _designs(store, names, filters, form=FORMS[to], out=out, options=options)
         return _table(store, names, filters, form=FORMS[to], out=out, table=table, sql=sql)
     if to not in WRITERS:
         raise BadRequest(f"--to {to}: there is {', '.join((*WRITERS, *FORMS))}")
@@ -146,20 +162,13 @@ def _table(
 
 
 def _designs(
-    store: Path,
-    names: Sequence[str],
-    filters: RunFilter,
-    *,
-    form: Form,
-    out: Path,
-    baseline: str | None,
-    metrics: Sequence[str],
+    store: Path, names: Sequence[str], filters: RunFilter, *, form: Form, out: Path, options: DesignOptions
 ) -> Answer:
     """Export the table of designs."""
     from splitbrain.experiments.cli.export_designs import selected_designs  # lazy: it imports all of `compare`
     from splitbrain.experiments.views.exporters.sheets import design_columns  # lazy, as above
 
-    table, lost = selected_designs(store, names, filters, baseline=baseline, metrics=metrics)
+    table, lost = selected_designs(store, names, filters, **options._asdict())
     omissions, given = Omissions(lost), design_columns(table, for_sheet=form == "csv")
     try:
         with writing(out):

@@ -12,7 +12,13 @@ from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
 
 
 def selected_designs(
-    store: Path, names: Sequence[str], filters: RunFilter, *, baseline: str | None, metrics: Sequence[str]
+    store: Path,
+    names: Sequence[str],
+    filters: RunFilter,
+    *,
+    baseline: str | None,
+    metrics: Sequence[str],
+    sort: Sequence[str],
 ) -> tuple[DesignTable, list[str]]:
     """The table, and a line for each run that it lacks. Raises BadRequest and StoreError as `select_sides`."""
     if not names and filters == NO_FILTER:
@@ -21,4 +27,4 @@ def selected_designs(
     if len(sides) == 1:
         return table_of_sides(sides, metrics), lost
     comparison = compare_sides(sides, metrics=metrics, with_shift=False, for_json=True)
-    return design_table(comparison.with_lost(lost), with_outcomes=True), lost
+    return design_table(comparison.with_lost(lost).with_sort(sort), with_outcomes=True), lost

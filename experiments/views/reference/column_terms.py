@@ -31,6 +31,7 @@ COLUMNS = {
     "worst-at": "The place at which a scenario's fault harmed this design most. The row has the values of that place.",
     "worst-run": "The loss, the failures or the outage of a seed that is far worse than the median.",
     "worst-seed": "The value of the worst seed, where it is worse than the median by a change that matters.",
+    "runs-kept": "How many of a design's runs match the filters. Its values are those of these runs alone.",
     "seeds": "The number of seeds that a design ran with. Its values are the medians over them.",
     "check": "Whether a design passes a check. JSON and data frames have the share of runs that fail: 1.0 if all do.",
     "expectations": "Whether a design meets the lines under `expect`. In JSON it is the share of runs that miss one.",

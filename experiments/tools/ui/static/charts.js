@@ -14,7 +14,7 @@ document.addEventListener("view", ({ detail: view }) => {
   });
 });
 
-const CHART_MENUS = { lines: "[data-choice=Setting] select", seed: "[data-choice=Runs] select", region: "[data-choice=Region] select", op: "[data-choice=Function] select" };
+const CHART_MENUS = { lines: "[data-choice=Setting] select", seed: "[data-choice=Runs] select", region: "[data-choice=Region] select", op: "[data-choice=Operation] select" };
 
 document.addEventListener("change", ({ target }) => {
   if (!target.closest("[data-choice]")) return;
