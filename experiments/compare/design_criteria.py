@@ -62,7 +62,7 @@ def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
     return criteria
 
 
-def criterion_named(name: str, table: DesignTable, criteria: Mapping[str, Criterion]) -> Criterion:
+def find_criterion(name: str, table: DesignTable, criteria: Mapping[str, Criterion]) -> Criterion:
     """One of the `criteria`, or else a metric or a setting that the table lacks. Raises BadRequest."""
     if name in criteria:
         return criteria[name]

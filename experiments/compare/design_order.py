@@ -5,7 +5,7 @@ from functools import cached_property
 
 from splitbrain.experiments.compare.design_best import tiers_by_answers
 from splitbrain.experiments.compare.design_columns import anomaly_columns
-from splitbrain.experiments.compare.design_criteria import Criterion, criteria_of, criterion_named
+from splitbrain.experiments.compare.design_criteria import Criterion, criteria_of, find_criterion
 from splitbrain.experiments.compare.design_screen import design_screen
 from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.compare.design_values import DesignColumn
@@ -28,7 +28,7 @@ class Orders:
     def criterion(self, key: SortKey) -> Criterion:
         """Raises BadRequest."""
         if key.name not in self.criteria:
-            self.criteria[key.name] = criterion_named(key.name, self.table, self.criteria)
+            self.criteria[key.name] = find_criterion(key.name, self.table, self.criteria)
         return self.criteria[key.name]
 
     def indexes(self, keys: Sequence[SortKey]) -> list[int]:
