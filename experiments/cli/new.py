@@ -138,7 +138,7 @@ def _copy_of(experiment: str, path: Path) -> dict[Path, str]:
     return {path: renamed} | texts
 
 
-def _of_run(name: str, path: Path, store: Path, *, force: bool) -> Answer:
+def _of_run(name: str, path: Path, store: Path, *, force: bool, trust: bool) -> Answer:
     """Write the file of a stored run. Raises BadRequest, StoreError."""
     from splitbrain.experiments.results.store import StoreError, find_run  # lazy: only for a run
     from splitbrain.experiments.results.store.errors import DamagedRun
@@ -154,7 +154,7 @@ def _of_run(name: str, path: Path, store: Path, *, force: bool) -> Answer:
         raise BadRequest(f"--from {name}: no built-in experiment has this name; {hint}. As a run: {error}") from error
     from splitbrain.experiments.cli.new_from_run import files_of_run, run_options  # lazy: it imports all systems
 
-    texts = files_of_run(run, path)
+    texts = files_of_run(run, path, trust=trust)
     for copy in list(texts)[1:]:
         with writing(copy):
             copy.parent.mkdir(parents=True, exist_ok=True)
@@ -251,8 +251,9 @@ def _project(folder: Path, *, force: bool) -> Answer:
     "source",
     metavar="EXPERIMENT|RUN",
     help="Copy this built-in experiment, with its comments. Or write the file of this run, with its variant, seed and "
-    "--set applied; like `run RUN`, that loads the Python files that the run kept.",
+    "--set applied.",
 )
+@click.option("--trust", is_flag=True, help="With --from RUN: execute the Python files that the run kept, if any.")
 @click.option("--actor", is_flag=True, help="A protocol of your own: chain replication, as a subclass of Actor.")
 @click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
 @click.option("--server", is_flag=True, help="A real server in Python, and its client. Replace it with any program.")
@@ -278,6 +279,7 @@ def new(
     tests: bool = False,
     actor: bool = False,
     store: Path = Path(STORE),
+    trust: bool = False,
 ) -> Answer:
     """Write an experiment file NAME.yaml, commented and ready to run.
 
@@ -300,7 +302,7 @@ def new(
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
     if source is not None and source not in names_of_experiments():
-        return _of_run(source, path, store, force=force)
+        return _of_run(source, path, store, force=force, trust=trust)
     keys, build = ["file", "code", "server"], None
     if language is not None:
         texts = new_program.files(path, _yaml_string(path.stem), language)

@@ -6,17 +6,17 @@ are tried, and one counts only if it gives the run's plan.
 
 import os
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 import yaml
 from msgspec.structs import replace
 
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.models.latency import Profile
-from splitbrain.cluster.user_class import Source, file_ending_in, text_in
+from splitbrain.cluster.user_class import Source, announcing, file_ending_in, text_in
 from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.plan import Plan, plain_text
 from splitbrain.experiments.define.plan.parameters import flat_parameters_of
@@ -34,8 +34,8 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.results.store.folder import EXPERIMENT
-from splitbrain.experiments.results.store.user_code import kept_code
-from splitbrain.experiments.run.kept_code import running_code_of
+from splitbrain.experiments.run.kept_code import read_code, running_code_of, to_stderr
+from splitbrain.experiments.run.program_hashes import changed_files
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.printable import one_line
 from splitbrain.experiments.tools.debug.debugger.document import NOT_OF_ONE_RUN, folders_named, run_key
@@ -56,16 +56,16 @@ class _Dumper(yaml.SafeDumper):
 _Dumper.add_representer(str, _Dumper.represent_text)
 
 
-def files_of_run(run: StoredRun, path: Path) -> dict[Path, str]:
-    """The text of each file to write, the experiment first. This loads the run's copies of the user's classes.
+def files_of_run(run: StoredRun, path: Path, *, trust: bool) -> dict[Path, str]:
+    """The text of each file to write, the experiment first. Only `trust` lets it execute the run's Python files.
 
-    Raises: BadRequest if no file gives the run's plan, StoreError if the run is damaged.
+    Raises: BadRequest if it would have to, or no file gives the run's plan; StoreError if the run is damaged.
     """
     repeat = f"`splitbrain run {run.origin.run}` repeats it"
     if not (run.path / EXPERIMENT).is_file():
         raise BadRequest(f"run {run.origin.run} was not made from a file; {repeat}")
     checksums.verify(run.path, EXPERIMENT)
-    with running_code_of(run.path):
+    with running_code_of(run.path, with_commands=False) if trust else _without_code(run):
         document = _document(run, path)
     if document is None:
         problem = f"a file that run {run.origin.run} extends or names has changed, or is not here"
@@ -76,6 +76,28 @@ def files_of_run(run: StoredRun, path: Path) -> dict[Path, str]:
     document = with_paths(document, lambda file: places.get(os.path.abspath(path.parent.resolve() / file)))
     texts = {Path(os.path.relpath(copy)): source.text for copy, source in copies.items()}
     return {path: _text(run, document)} | texts
+
+
+@contextmanager
+def _without_code(run: StoredRun) -> Iterator[None]:
+    """A context that refuses to execute any Python file, also one that only the run's experiment file names."""
+
+    def refuse(file: str) -> NoReturn:
+        problem = f"to write the file of run {run.origin.run}, {one_line(file)} has to be executed"
+        raise BadRequest(f"{problem}; add --trust if you trust the run's author")
+
+    if sources := _kept_sources(run):
+        refuse(sources[0].path)
+    for line in changed_files(run.path):
+        to_stderr(line)
+    with announcing(refuse):
+        yield
+
+
+def _kept_sources(run: StoredRun) -> list[Source]:
+    """The run's copies of the user's Python files. Raises BadRequest if they can't be read."""
+    code = read_code(run.path)
+    return [*code.files, *code.modules.values()]
 
 
 def run_options(plan: Plan) -> str:
@@ -179,8 +201,7 @@ def _key(plan: Plan) -> tuple[object, ...]:
 
 def _copies(run: StoredRun, folder: Path) -> dict[Path, Source]:
     """The run's copies of the user's Python files by their new paths; none if all files are as they were."""
-    code = kept_code(run.path)
-    sources = (*code.files, *code.modules.values()) if code else ()
+    sources = _kept_sources(run)
     if all(text_in(source.path) == source.text for source in sources):
         return {}
     root = os.path.commonpath([os.path.dirname(os.path.abspath(source.path)) for source in sources])

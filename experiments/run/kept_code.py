@@ -51,7 +51,11 @@ def to_stderr(line: str) -> None:
 
 @contextmanager
 def running_code_of(
-    folder: Path | None, *others: Path, current: bool = False, say: Callable[[str], None] = to_stderr
+    folder: Path | None,
+    *others: Path,
+    current: bool = False,
+    say: Callable[[str], None] = to_stderr,
+    with_commands: bool = True,
 ) -> Iterator[None]:
     """A context in which the user's classes are loaded from a run's copies, not from the current files.
 
@@ -60,6 +64,7 @@ def running_code_of(
         others: the folders of the other runs of its group, whose variants may have other files.
         current: take the files as they are now, and a copy only for one that is gone.
         say: called with a line for each file before it is executed.
+        with_commands: whether the run's shell commands will be executed too, and so get their lines.
 
     Raises: BadRequest if the copies can't be read.
     """
@@ -70,12 +75,14 @@ def running_code_of(
     from splitbrain.experiments.run.program_hashes import changed_files  # lazy: only for stored plans
 
     folders = (folder, *others)
-    code = _together([_read(run_folder) for run_folder in folders])
+    code = _together([read_code(run_folder) for run_folder in folders])
     for source in dict.fromkeys((*code.files, *code.modules.values())):
         say(f"executing {source.path}: {_which(source, current=current)}")
     lines: list[str] = []
     for run_folder in folders:
-        lines += (*changed_files(run_folder), *_commands(run_folder))
+        lines += changed_files(run_folder)
+        if with_commands:
+            lines += _commands(run_folder)
     for line in dict.fromkeys(lines):
         say(line)
     named = {source.path for source in code.files}
@@ -111,7 +118,8 @@ def _commands(folder: Path) -> Iterator[str]:
         yield from dict.fromkeys(f"executing the command of a fault: {command!r}" for command in commands if command)
 
 
-def _read(folder: Path) -> OwnCode:
+def read_code(folder: Path) -> OwnCode:
+    """A run's copies of the user's files, if any, without executing them. Raises BadRequest, DamagedRun."""
     try:
         return kept_code(folder) or OwnCode((), {})
     except (OSError, msgspec.DecodeError, UnicodeDecodeError) as error:

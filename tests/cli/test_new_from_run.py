@@ -14,6 +14,7 @@ from splitbrain.experiments.define.spec.catalogue import names_of_experiments
 from splitbrain.experiments.results.store import create, find_run, open_run
 from splitbrain.experiments.results.store.folder import AS_GIVEN, runs
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.tools.debug.debugger.target import needs_trust
 
 VARIANTS = """\
 variants:
@@ -43,7 +44,8 @@ def in_own_folder(tmp_path, monkeypatch):
 
 
 def digest_of_new_file(run: Path) -> str:
-    said = splitbrain("new", "again", "--from", run, "--force")
+    trust = ["--trust"] if needs_trust(run / "plan.json") else []
+    said = splitbrain("new", "again", "--from", run, "--force", *trust)
     assert said.code == 0, said
     said = splitbrain("run", "again.yaml", "--json", "--store", "other")
     assert said.code != 2, said
@@ -133,6 +135,29 @@ def test_a_class_beside_the_file_gives_the_same_digest(afterwards):
     assert Path("again-code/web.py").exists() == (afterwards != "kept")
 
 
+MARKING = 'open("executed", "w").close()\ndef rule(run): pass\n'
+WITH_RULE = """\
+name: a
+cluster: {nodes: 1}
+system: raft
+workload: {register: {rate: 9/s}}
+duration: 9s
+check: ['rules.py:rule']
+"""
+
+
+@pytest.mark.parametrize("in_plan", [True, False])
+def test_no_python_of_a_run_is_executed_without_trust(tmp_path, in_plan):
+    write(tmp_path, MARKING, "rules.py")
+    (plan,) = plans_of(str(write(tmp_path, WITH_RULE if in_plan else SMALL)), Path("runs"), Changes()).plans
+    with create(Path("runs"), plan, group="g", source=WITH_RULE.encode()) as run:
+        Path("executed").unlink(missing_ok=True)
+        said = refused(splitbrain("new", "again", "--from", run.path))
+    assert "rules.py has to be executed; add --trust" in " ".join(said.split())
+    assert not Path("executed").exists()
+    assert not Path("again.yaml").exists()
+
+
 @pytest.mark.long
 @skip_without("linux")
 def test_a_program_beside_the_file_gives_the_same_digest():
@@ -148,7 +173,7 @@ def test_the_runs_of_the_catalogue_have_files_with_their_settings(name):
     request = plans_of(name, Path("runs"), Changes(repeat=1))
     for plan in (request.plans[0], request.plans[-1]):
         with create(Path("runs"), plan, group="g", source=request.source) as run:
-            said = splitbrain("new", "again", "--from", run.path, "--force")
+            said = splitbrain("new", "again", "--from", run.path, "--force", "--trust")
         assert said.code == 0, said
         (again,) = plans_of("again.yaml", Path("runs"), Changes()).plans
         fields = ("seed", "duration_ns", "cluster", "system", "services", "workloads", "chaos", "final")
