@@ -168,8 +168,8 @@ def _designs(
     from splitbrain.experiments.cli.export_designs import selected_designs  # lazy: it imports all of `compare`
     from splitbrain.experiments.views.exporters.sheets import design_columns  # lazy, as above
 
-    table, lost = selected_designs(store, names, filters, **options._asdict())
-    omissions, given = Omissions(lost), design_columns(table, for_sheet=form == "csv")
+    table, warnings = selected_designs(store, names, filters, **options._asdict())
+    omissions, given = Omissions(warnings), design_columns(table, for_sheet=form == "csv")
     try:
         with writing(out):
             count = write(store, f"SELECT * FROM {GIVEN}", out, form=form, runs=[], warn=omissions.warn, given=given)

@@ -5,7 +5,8 @@ from pathlib import Path
 
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.design_table import DesignTable, design_table
+from splitbrain.experiments.compare.design_order import sorted_table
+from splitbrain.experiments.compare.design_table import DesignTable, design_table, filtered_line
 from splitbrain.experiments.compare.designs import table_of_sides
 from splitbrain.experiments.compare.named import select_sides
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
@@ -20,11 +21,17 @@ def selected_designs(
     metrics: Sequence[str],
     sort: Sequence[str],
 ) -> tuple[DesignTable, list[str]]:
-    """The table, and a line for each run that it lacks. Raises BadRequest and StoreError as `select_sides`."""
+    """The table, and lines on the runs that it lacks. Raises as `select_sides`, and BadRequest for a key of `sort`."""
     if not names and filters == NO_FILTER:
         names = [last_group(store)]
     sides, lost = select_sides(store, names, filters, baseline=baseline)
     if len(sides) == 1:
-        return table_of_sides(sides, metrics), lost
-    comparison = compare_sides(sides, metrics=metrics, with_shift=False, for_json=True)
-    return design_table(comparison.with_lost(lost).with_sort(sort), with_outcomes=True), lost
+        table = table_of_sides(sides, metrics)
+    else:
+        comparison = compare_sides(sides, metrics=metrics, with_shift=False, for_json=True)
+        table = design_table(comparison.with_lost(lost), with_outcomes=True)
+    if sort:
+        table = sorted_table(table, sort)
+    if line := filtered_line(table.rows):
+        return table, [*lost, line]
+    return table, lost

@@ -68,6 +68,12 @@ class DesignRow(NamedTuple):
     place: int = 0  # its index before the table is sorted
 
     @property
+    def filtered_out(self) -> int:
+        """How many runs of its side the filters left out."""
+        kept, total = self.kept_of
+        return total - kept
+
+    @property
     def outcome(self) -> str:
         """How it compares with the baseline, in a word. One that was spared a failure is never called better."""
         if self.verdict is None:

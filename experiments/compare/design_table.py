@@ -191,6 +191,8 @@ def _phrase_on_losses(rows: Sequence[DesignRow]) -> str:
 
 def _doubts(comparison: Comparison, rows: Sequence[DesignRow], *, has_outcomes: bool) -> Iterator[str]:
     """A line for each thing that limits the values and the outcomes, with the sides that it concerns."""
+    if line := filtered_line(rows):
+        yield line
     if len({_seeds_of(row) for row in rows}) > 1:
         has_shared_seeds = any(metric.pairs for part in comparison.parts for metric in part.metrics)
         yield f"{OTHER_SEEDS}; outcomes rest on the shared ones" if has_shared_seeds and has_outcomes else OTHER_SEEDS
@@ -210,6 +212,14 @@ def _doubts(comparison: Comparison, rows: Sequence[DesignRow], *, has_outcomes: 
         doubt = doubt_of(comparison, with_seeds=has_outcomes)
         if doubt:
             yield doubt
+
+
+def filtered_line(rows: Sequence[DesignRow]) -> str:
+    """A line on the rows of which the filters kept only some runs; empty if there are none."""
+    partial = [row for row in rows if row.filtered_out]
+    if not partial:
+        return ""
+    return f"the filters left out some runs of {_listed_titles(partial)}; the values of the rest may flatter a design"
 
 
 def _seeds_of(row: DesignRow) -> frozenset[int]:

@@ -61,15 +61,15 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
 
 def _runs_kept(table: DesignTable) -> Iterator[Group]:
     """How many runs of each design the filters kept, if some design lost any."""
-    counts = [row.kept_of for row in table.rows]
-    if any(kept < total for kept, total in counts):
+    if any(row.filtered_out for row in table.rows):
+        counts = [row.kept_of for row in table.rows]
         entries = (Entry(f"{kept} of {total}", kept, "unsure" if kept < total else "") for kept, total in counts)
         yield single_column(RUNS_KEPT, RUNS_KEPT, entries)
 
 
 def with_results_first(block: Block) -> Block:
-    """The table with checks and expectations beside the names, where no narrow screen parts them from a ranking."""
-    groups = sorted(block.groups, key=lambda group: group.name not in ("checks", "expectations"))
+    """The table with what qualifies a ranking beside the names, where no narrow screen parts them."""
+    groups = sorted(block.groups, key=lambda group: group.name not in (RUNS_KEPT, "checks", "expectations"))
     return block._replace(groups=tuple(groups))
 
 

@@ -71,6 +71,25 @@ def test_designs_has_the_numbers_of_compare(store, selection):
             assert (float(cell) if cell else None) == number
 
 
+@pytest.mark.parametrize(
+    ("condition", "counts"),
+    [("seed = 1 OR cluster.fsync < 1ms", ["0", "1", "0"]), ("seed = 1 AND cluster.fsync = 2ms", ["1"])],
+)
+def test_designs_counts_the_runs_that_a_filter_left_out(store, condition, counts):
+    selection = ("--experiment", "small", "--where", condition, "--table", "designs")
+    rows = exported(store, *selection, "--sort", "cluster.nodes,cluster.fsync")
+    assert [row["runs_filtered_out"] for row in rows] == counts
+    said = splitbrain("export", *selection, "--to", "csv", "--out", store.parent / "out.csv", "--json", store=store)
+    assert "the filters left out some runs" in said.document["warnings"][0]
+
+
+def test_one_design_is_sorted_as_several_are(store):
+    selection = ("--where", "cluster.nodes=5", "--table", "designs", "--sort")
+    assert "messages_sent" in exported(store, *selection, "messages_sent")[0]
+    out = store.parent / "none.csv"
+    assert "--sort nope" in refused(splitbrain("export", *selection, "nope", "--to", "csv", "--out", out, store=store))
+
+
 def test_one_design_has_a_row_with_what_it_missed(store):
     out = store.parent / "one.parquet"
     splitbrain(

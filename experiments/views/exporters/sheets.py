@@ -47,6 +47,7 @@ def design_columns(table: DesignTable, *, for_sheet: bool) -> list[Column]:
     usual = columns_of(rows, ())  # also with --metric, no loss is left out
     results = [
         Column("runs", "BIGINT", [len(row.runs) for row in rows]),
+        Column("runs_filtered_out", "BIGINT", [row.filtered_out for row in rows]),
         Column("seeds", "BIGINT", [row.seeds for row in rows]),
         Column("outcome", "VARCHAR", [row.outcome for row in rows]),
         Column("failed", "VARCHAR", ["; ".join(_failures(usual, index)) or None for index in range(len(rows))]),

@@ -13,6 +13,7 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.design_order import failures_by_row, sorted_table
 from splitbrain.experiments.compare.design_screen import design_screen
 from splitbrain.experiments.compare.design_table import design_table
+from splitbrain.experiments.compare.sides import NewestRuns
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys
@@ -113,3 +114,12 @@ def test_failures_stay_beside_the_names_whatever_the_metrics():
     assert [len(titles) for titles in failures_by_row(by_p99)] == [1, 1, 1, 0]
     lines = [line.plain.split() for line in design_screen(by_p99).table_lines(80)]
     assert [line[:4] for line in lines if line[0] == "4"] == [["4", "passes", "passes", "7"]]
+
+
+def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_json():
+    name, runs = design(1, {P99: 2})
+    flattered = Runs(name, NewestRuns(runs, [], filtered_out=4))
+    table = sorted_table(table_of(design(2, {P99: 10}), design(3, {P99: 30}), flattered), [P99])
+    first = next(line.plain for line in design_screen(table).table_lines(40) if " of " in line.plain)
+    assert first.split()[1:4] == ["1", "of", "5"]
+    assert any(note.startswith(f"the filters left out some runs of {table.rows[0].title};") for note in table.notes)
