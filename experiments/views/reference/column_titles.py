@@ -34,6 +34,7 @@ def _entries(title: str) -> list[Term]:
     entries = glossary.find(title)
     name = glossary.named(title).lower()
     if name in COLUMNS:
+        entries = entries or glossary.find(name.removesuffix("s"))  # `seeds` is also the plural of a term
         entries.append(Term("column", name, COLUMNS[name], COLUMNS[name]))
     if entries:
         return entries

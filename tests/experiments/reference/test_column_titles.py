@@ -125,3 +125,9 @@ def test_each_value_of_outages_says_how_the_four_differ(title):
     paragraph = column_titles.find(title)[-1].paragraph
     heads = [line.split("|")[1].strip() for line in paragraph.splitlines()[4:]]
     assert heads == ["no answers", "longest_outage_ms", "worst region", "downtime_ms"]
+
+
+@pytest.mark.parametrize("term", ["seed", "expectation"])
+def test_a_column_does_not_hide_the_term_whose_plural_it_is(term):
+    entries = column_titles.find(f"{term}s")
+    assert (entries[0].name, entries[-1].kind) == (term, "column")
