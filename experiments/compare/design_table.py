@@ -4,7 +4,6 @@
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from types import MappingProxyType
 from typing import Any, NamedTuple, TypeVar
 
 from splitbrain.experiments.compare.comparison import Comparison
@@ -42,7 +41,7 @@ class DesignTable(NamedTuple):
     notes: tuple[str, ...] = ()  # the lines below the table: a legend, and doubts
     has_outcomes: bool = False  # whether people see them; against a baseline that nobody chose, they say little
     is_requested: bool = False  # whether the user chose the metrics
-    sorted_by: Mapping[str, bool] = MappingProxyType({})  # by the name of each key, whether it descends
+    sorted_by: Mapping[str, bool] = {}  # by the name of each key, whether it descends
     order_note: str = ""  # a line that says so
 
     @property

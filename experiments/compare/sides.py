@@ -53,6 +53,8 @@ class Runs(NamedTuple):
 class NewestRuns(list[StoredRun]):
     """Runs without the superseded ones. The list carries the reasons, since programs unpack a side as a pair."""
 
+    filtered_out = 0  # pickles of earlier releases lack it
+
     def __init__(self, runs: Iterable[StoredRun], left_out: Iterable[str], *, filtered_out: int = 0) -> None:
         super().__init__(runs)
         self.left_out = tuple(left_out)
