@@ -172,7 +172,9 @@ def test_real_runs_are_selected_as_they_were_judged_and_the_table_counts_those_k
 
     out = splitbrain("compare", "--where", "seed = 1 OR cluster.fsync = 1ms", store=store).out
     assert (out.count("2 of 2"), out.count("1 of 2")) == (1, 2)
-    assert compare(load_runs(where="seed = 1 OR cluster.fsync = 1ms", store=store)).text().count("1 of 2") == 2
+    kept = load_runs(where="seed = 1 OR cluster.fsync = 1ms", store=store)
+    assert compare(kept).text().count("1 of 2") == 2
+    assert list(kept.to_frame()["runs_filtered_out"]) == [0, 1, 1]
     assert "kept" not in splitbrain("compare", "--where", "availability > 1%", store=store).out
     alone = splitbrain("compare", "--where", "seed = 1 AND cluster.fsync = 1ms", store=store)
     assert "only 1 of its 2 runs" in refused(alone)

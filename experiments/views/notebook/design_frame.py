@@ -29,6 +29,8 @@ def design_frame(table: DesignTable) -> pandas.DataFrame:
     columns: dict[str, Any] = {"design": [row.title for row in table.rows]}
     if any(row.point for row in table.rows):
         columns["point"] = [row.point for row in table.rows]
+    if any(row.filtered_out for row in table.rows):
+        columns["runs_filtered_out"] = [row.filtered_out for row in table.rows]
     plans = [row.runs[0].plan for row in table.rows]
     planned = [plan.matrix | flat_parameters_of(plan) for plan in plans]
     for setting in table.settings:

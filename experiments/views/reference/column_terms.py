@@ -31,7 +31,10 @@ COLUMNS = {
     "worst-at": "The place at which a scenario's fault harmed this design most. The row has the values of that place.",
     "worst-run": "The loss, the failures or the outage of a seed that is far worse than the median.",
     "worst-seed": "The value of the worst seed, where it is worse than the median by a change that matters.",
-    "runs-kept": "How many of a design's runs match the filters. Its values are those of these runs alone.",
+    "runs-kept": (
+        "How many of a design's runs match the filters. Its values are those of these runs alone. In a sheet or a data "
+        "frame, `runs_filtered_out` counts the others."
+    ),
     "seeds": "The number of seeds that a design ran with. Its values are the medians over them.",
     "check": "Whether a design passes a check. JSON and data frames have the share of runs that fail: 1.0 if all do.",
     "expectations": "Whether a design meets the lines under `expect`. In JSON it is the share of runs that miss one.",
@@ -70,6 +73,7 @@ SYNONYMS = {
     "refused_share": "refused",
     "slow_share": "slow",
     "lowest_ops_s": "lowest throughput",
+    "runs_filtered_out": "runs kept",
     "trade": "trade-off",
     "95% interval of mean change": "95% interval",
     "published, for the file's inputs": "published",
