@@ -14,6 +14,7 @@ from splitbrain.experiments.compare.design_order import failures_by_row, sorted_
 from splitbrain.experiments.compare.design_screen import design_screen
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import NewestRuns
+from splitbrain.experiments.results.harms.blocks.block import BLANK, Column, Entry, results_group
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys
@@ -123,3 +124,9 @@ def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_
     first = next(line.plain for line in design_screen(table).table_lines(40) if " of " in line.plain)
     assert first.split()[1:4] == ["1", "of", "5"]
     assert any(note.startswith(f"the filters left out some runs of {table.rows[0].title};") for note in table.notes)
+
+
+def test_designs_with_different_checks_each_pass_in_the_one_column_for_all():
+    passes = Entry("passes", 0)
+    group = results_group("check", [Column("set", (passes, BLANK)), Column("linearizable", (BLANK, passes))])
+    assert group.narrower.columns[0].entries == (passes, passes)

@@ -121,9 +121,14 @@ def results_group(noun: str, columns: Sequence[Column]) -> Group:
     worst_entries = []
     remarks = []
     for design, entries in enumerate(zip(*(column.entries for column in columns), strict=True)):
-        worst_entries.append(max(entries, key=lambda entry: (entry.style == "bad", entry.style == "unsure")))
+        worst_entries.append(max(entries, key=_severity))
         for column, entry in zip(columns, entries, strict=True):
             if entry.style in ("bad", "unsure"):
                 remarks.append(Remark(design, f"{column.head}: {entry.text}"))
     narrower = single_column(name, name, worst_entries)._replace(remarks=tuple(remarks))
     return Group(name, name, tuple(columns), narrower=narrower)
+
+
+def _severity(entry: Entry) -> tuple[bool, ...]:
+    """A check that passes says more than one that the design lacks."""
+    return entry.style == "bad", entry.style == "unsure", entry.number is not None
