@@ -18,6 +18,8 @@ from splitbrain.experiments.results.overview.user_rows import refused_share
 from splitbrain.experiments.results.store import Summary
 
 FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
+# Among many designs nearly each answers 1% fewer than some other, so that limit would rank them by availability alone.
+RANKING_FEWER_SHARE = 0.05
 CLEAR_FACTOR = 1.1  # two throughputs clearly differ if one is more than this many times the other
 
 _BySeed: TypeAlias = Mapping[int, Summary]
@@ -60,7 +62,9 @@ def tiers_by_answers(rows: Sequence[DesignRow]) -> list[int]:
     answering_more: dict[int, set[int]] = {}
     for index, row in enumerate(rows):
         rivals = (other for other in range(len(rows)) if other != index and rows[other].point == row.point)
-        answering_more[index] = {other for other in rivals if _answers_fewer(answers[index], answers[other])}
+        answering_more[index] = {
+            other for other in rivals if _answers_fewer(answers[index], answers[other], by_share=RANKING_FEWER_SHARE)
+        }
 
     tiers = [0] * len(rows)
     for point in dict.fromkeys(row.point for row in rows):
@@ -133,7 +137,7 @@ def _answers_of(row: DesignRow) -> _Answers:
     return _Answers(_clients_of_closed_loops(row), _worst_case_by_failure(row))
 
 
-def _answers_fewer(row: _Answers, other: _Answers) -> bool:
+def _answers_fewer(row: _Answers, other: _Answers, *, by_share: float = FEWER_SHARE) -> bool:
     """Whether a row answers clearly fewer requests than another under any failure, each at its worst place."""
     # Fewer clients send fewer requests, so rates count only between closed loops of one size.
     by_rate = row.clients is not None and row.clients == other.clients
@@ -141,7 +145,7 @@ def _answers_fewer(row: _Answers, other: _Answers) -> bool:
     cases, other_cases = row.by_failure, other.by_failure
     pairs = [(case, other_cases[failure]) for failure, case in cases.items() if failure in other_cases]
     for by_seed, other_by_seed in pairs or product(cases.values(), other_cases.values()):
-        if _has_fewer_answers(by_seed, other_by_seed, by_rate=by_rate):
+        if _has_fewer_answers(by_seed, other_by_seed, by_share=by_share, by_rate=by_rate):
             return True
     return False
 
@@ -163,15 +167,15 @@ def _clients_of_closed_loops(row: DesignRow) -> int | None:
     return sum(counts) if counts else None
 
 
-def _has_fewer_answers(by_seed: _BySeed, other_by_seed: _BySeed, *, by_rate: bool) -> bool:
-    """Whether some runs answer a clearly smaller share than others, or with `by_rate` fewer in a second.
+def _has_fewer_answers(by_seed: _BySeed, other_by_seed: _BySeed, *, by_share: float, by_rate: bool) -> bool:
+    """Whether some runs answer `by_share` fewer of their requests than others, or with `by_rate` fewer in a second.
 
     If they share some seeds, only those count.
     """
     shared_seeds = by_seed.keys() & other_by_seed.keys()
     summaries = [by_seed[seed] for seed in shared_seeds or by_seed]
     other_summaries = [other_by_seed[seed] for seed in shared_seeds or other_by_seed]
-    if _median_share_answered(summaries) <= _median_share_answered(other_summaries) - FEWER_SHARE:
+    if _median_share_answered(summaries) <= _median_share_answered(other_summaries) - by_share:
         return True
     return by_rate and CLEAR_FACTOR * _median_rate_ops_s(summaries) < _median_rate_ops_s(other_summaries)
 

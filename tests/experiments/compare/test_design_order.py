@@ -88,6 +88,12 @@ def test_a_design_that_answers_clearly_fewer_ranks_below_the_other_in_both_direc
     assert sorted_table(table, ["p99"]).order_note.endswith("below it: 5, 2 and 1")
 
 
+def test_designs_that_answer_nearly_as_many_rank_by_their_latency():
+    shares_and_p99s = [(0.985, 3400), (0.97, 140), (0.94, 500), (0.93, 100)]
+    designs = [design(at, {"availability": share, P99: p99}) for at, (share, p99) in enumerate(shares_and_p99s, 1)]
+    assert order(table_of(*designs), "p99") == [2, 3, 1, 4]
+
+
 def test_settings_sort_by_size_and_a_metric_with_labels_gets_a_column():
     table = table_of(design(10, {WRITES: 2}), design(2, {WRITES: 3}), design(30, {WRITES: 1}))
     assert order(table, "-fsync") == order(table, "-cluster.fsync") == [30, 10, 2]
