@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
+from splitbrain.experiments.compare.design_rows import DesignRow
 from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.compare.design_values import NO_ANSWERS, DesignColumn, Value
 from splitbrain.experiments.compare.sentences import NO_VALUE
@@ -25,6 +26,7 @@ OUTCOME = "outcome"
 WORST_SEED = "worst seed"
 OUTCOME_TEXTS = {"trade": "trade-off"}  # where screens have another word than the JSON
 RUNS_KEPT = "runs kept"
+PASSES = Entry("passes", 0)
 OUTCOME_STYLES: Mapping[str, Style] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
 # By the name of a block's group, that of the table's column on the same thing.
 COUNTERPARTS = {USUAL_LATENCY: P50, USUAL_THROUGHPUT: THROUGHPUT, failures.NO_ANSWERS: NO_ANSWERS, STALE_READS: STALE}
@@ -128,8 +130,24 @@ def _with_calm(of_table: Sequence[Group], of_calm: Sequence[Group], *, named: Co
 def _results(table: DesignTable, kind: str) -> Iterator[Group]:
     """The checks that some run does not pass, or the expectations."""
     columns = [_drawn(column) for column in table.shown if column.kind == kind]
-    if columns:
-        yield results_group(kind, columns)
+    if not columns:
+        return
+    group = results_group(kind, columns)
+    if group.narrower:  # it also stands for those that have no column, since they pass wherever they apply
+        (worst,) = group.narrower.columns
+        entries = []
+        for entry, row in zip(worst.entries, table.rows, strict=True):
+            entries.append(PASSES if entry == BLANK and _all_pass(row, kind) else entry)
+        group = group._replace(narrower=group.narrower._replace(columns=(worst._replace(entries=tuple(entries)),)))
+    yield group
+
+
+def _all_pass(row: DesignRow, kind: str) -> bool:
+    """Whether a row has checks or expectations, and passes them all."""
+    summaries = [run.summary for run in row.runs if run.summary]
+    if kind == "check":
+        return {verdict.valid for summary in summaries for verdict in summary.verdicts.values()} == {True}
+    return {line.holds for summary in summaries for line in summary.expect} == {True}
 
 
 def _outcomes(table: DesignTable) -> Iterator[Group]:

@@ -14,7 +14,6 @@ from splitbrain.experiments.compare.design_order import failures_by_row, sorted_
 from splitbrain.experiments.compare.design_screen import design_screen
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import NewestRuns
-from splitbrain.experiments.results.harms.blocks.block import BLANK, Column, Entry, results_group
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys
@@ -132,7 +131,15 @@ def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_
     assert any(note.startswith(f"the filters left out some runs of {table.rows[0].title};") for note in table.notes)
 
 
-def test_designs_with_different_checks_each_pass_in_the_one_column_for_all():
-    passes = Entry("passes", 0)
-    group = results_group("check", [Column("set", (passes, BLANK)), Column("linearizable", (BLANK, passes))])
-    assert group.narrower.columns[0].entries == (passes, passes)
+def test_the_summary_of_results_passes_for_a_design_that_passes_all_of_its_own():
+    table = table_of(
+        design(1, {}, verdicts={"linearizable": False}, expect={"elections < 2": False}, ok=False),
+        design(2, {}, verdicts={"set": False}, expect={"elections < 3": False}, ok=False),
+        design(3, {}, verdicts={"set": True}, expect={"elections < 3": True}),
+        design(4, {}, verdicts={"linearizable": True}, expect={"elections < 9": True}),
+        design(5, {}),
+    )
+    groups = {group.name: group for group in design_screen(table).table.groups}
+    for name in ("checks", "expectations"):
+        (summary,) = groups[name].narrower.columns
+        assert [entry.text for entry in summary.entries] == ["fails", "fails", "passes", "passes", "-"]
