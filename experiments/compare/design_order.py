@@ -1,8 +1,9 @@
 """Sorts the table of designs. Its baseline, outcomes and best values are settled before, so they don't change."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import cached_property
 
+from splitbrain.experiments.compare.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.design_best import tiers_by_answers
 from splitbrain.experiments.compare.design_columns import anomaly_columns
 from splitbrain.experiments.compare.design_criteria import Criterion, criteria_of, find_criterion
@@ -12,6 +13,7 @@ from splitbrain.experiments.compare.design_values import DesignColumn
 from splitbrain.experiments.compare.whole_runs import OUTCOME
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.harms.blocks.block import Block
+from splitbrain.experiments.results.overview.readings import LOST
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys, sorted_indexes
 
 MOST_NAMED = 3  # designs in the note on the order
@@ -70,7 +72,7 @@ def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:
         if criterion.column:
             table = _with_column(table, criterion.column)
     table = table._replace(
-        shown=(*_hidden_losses(table), *table.shown),
+        shown=_without_repeated_losses([*_hidden_losses(table), *table.shown], kept=sorted_by),
         has_outcomes=table.has_outcomes or OUTCOME in sorted_by,
         sorted_by=sorted_by,
         order_note=orders.note(keys),
@@ -93,9 +95,20 @@ def _with_column(table: DesignTable, column: DesignColumn) -> DesignTable:
     return table
 
 
+def _without_repeated_losses(columns: Sequence[DesignColumn], *, kept: Collection[str]) -> tuple[DesignColumn, ...]:
+    """A metric and a loss may count the same anomaly under different names. The metric stays, as the user named it."""
+    counts = [column.numbers for column in columns if anomaly_of_metric(column.name)]
+    shown = []
+    for column in columns:
+        is_loss = column.metric == LOST and not anomaly_of_metric(column.name)
+        if not is_loss or column.name in kept or column.numbers not in counts:
+            shown.append(column)
+    return tuple(shown)
+
+
 def _hidden_losses(table: DesignTable) -> list[DesignColumn]:
     """The columns of losses that gave way to the metrics that the user chose."""
-    if not table.is_requested:
+    if not table.is_requested and not any(map(anomaly_of_metric, table.sorted_by)):
         return []
     shown = {column.name for column in table.shown}
     hidden = [column for column in anomaly_columns(table.rows) if column.name not in shown]

@@ -143,3 +143,11 @@ def test_the_summary_of_results_passes_for_a_design_that_passes_all_of_its_own()
     for name in ("checks", "expectations"):
         (summary,) = groups[name].narrower.columns
         assert [entry.text for entry in summary.entries] == ["fails", "fails", "passes", "passes", "-"]
+
+
+@pytest.mark.parametrize("metrics", [["writes_lost"], [P99], []])
+def test_a_loss_has_one_column_and_keeps_its_mark(metrics):
+    lossy = design(2, {P99: 1, "writes_lost": 7}, harms=(grave("lost", count=7),))
+    table = sorted_table(table_of(design(1, {P99: 1, "writes_lost": 0}), lossy, metrics=metrics), ["writes_lost"])
+    assert [column.name for column in table.shown if "lost" in column.name] == ["writes_lost"]
+    assert [bool(titles) for titles in failures_by_row(table)] == [False, True]
