@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
 from rich.text import Text
 
 from splitbrain.experiments.compare.comparison import Comparison
@@ -85,6 +86,8 @@ def _on_lag(steps: Sequence[Steps]) -> list[str]:
 
 def table_document(comparison: Comparison) -> dict[str, Any]:
     """The key `table` of the JSON: the table of whole runs, and its `blocks`. Their rows are never merged."""
+    if (names := comparison.names) and names.untagged:
+        comparison = replace(comparison, names=names._replace(titles=names.untagged))
     table = design_table(comparison, with_outcomes=True)
     blocks = []
     for of_rows in steps_of(table):

@@ -122,8 +122,9 @@ def sides_of_runs(store: Path, runs: Sequence[StoredRun], *, baseline: str | Non
 def _index_by_name(sides: Sequence[Runs], name: str) -> int | None:
     """The index of the first side with this title, or else with these settings, such as `fsync=1ms nodes=3`."""
     names = name_sides(sides)
-    if name in names.titles:
-        return names.titles.index(name)
+    for titles in (names.titles, names.untagged):
+        if name in titles:
+            return titles.index(name)
     wanted_words = set(name.split())
     if not wanted_words:
         return None

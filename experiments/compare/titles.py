@@ -42,6 +42,7 @@ class Names(NamedTuple):
     settings: tuple[Setting, ...]  # all that differ
     words: tuple[tuple[str, ...], ...] = ()  # the settings that describe each side, also if its title has fewer
     usual: tuple[str, ...] = ()  # the values that the titles leave out, such as `fsync=1ms`
+    untagged: tuple[str, ...] = ()  # the titles as the JSON has them, if tags may follow labels: `raft (main)`
 
     @property
     def order(self) -> list[int]:
@@ -61,8 +62,10 @@ def name_sides(sides: Sequence[Runs]) -> Names:
     """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
     designs = [setups_of(side.runs) for side in sides]
     chosen = ["" if _is_reference(side) else side.name for side in sides]
-    if not any(_labels(designs)):
-        chosen = [name or tag for name, tag in zip(chosen, _distinctive_tags(sides), strict=True)]
+    tags = ["" if name else tag for name, tag in zip(chosen, _distinctive_tags(sides), strict=True)]
+    has_labels = any(_labels(designs))
+    if not has_labels:
+        chosen = [name or tag for name, tag in zip(chosen, tags, strict=True)]
 
     seeds = []
     references = []
@@ -70,7 +73,11 @@ def name_sides(sides: Sequence[Runs]) -> Names:
         seeds.append(seeds_text([run.plan.seed for run in side.runs]))
         references.append("" if name else _short_reference(side))
     numbered = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
-    return name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbered))
+    names = name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbered))
+    if not has_labels:
+        return names
+    tagged = (f"{title} ({tag})" if tag else title for title, tag in zip(names.titles, tags, strict=True))
+    return names._replace(titles=tuple(tagged), untagged=names.titles)
 
 
 def name_designs(
