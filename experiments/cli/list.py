@@ -66,7 +66,7 @@ def list_runs(
     WHAT is one of runs, groups, experiments, claims, systems, products, faults, targets, conditions, mixes, workloads,
     checkers, models, anomalies, metrics, profiles, mutants, scenarios, terms, keys. A group is the runs of one command,
     and its line says what changed since the previous group of its experiment.
-    A run is named by the settings, faults or code in which it differs from the other listed runs of its experiment.
+    A run is named by the settings, faults or code in which it differs from the store's other runs of its experiment.
     Experiments and systems are listed by topic; with a TOPIC, those of that topic are described.
 
     \b
@@ -102,7 +102,7 @@ def list_runs(
     def view(out: Console) -> None:
         if matches:
             shown = matches[:ON_SCREEN] if out.is_terminal and limit is None else matches
-            print_runs(out, shown, plans, [key.name for key in keys])
+            print_runs(out, shown, plans, [key.name for key in keys], stored=readable)
             print_rest(out, len(shown), len(matches))
             if out.is_terminal and len({entry.group for entry in matches}) < len(matches):
                 out.print("runs by group: splitbrain list groups")

@@ -1,4 +1,4 @@
-"""What `list` calls its runs: by their experiment, and by what tells them from its other runs in the list."""
+"""What `list` calls its runs: by their experiment, and by what tells them from its other runs in the store."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
@@ -7,7 +7,7 @@ from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
 from splitbrain.experiments.define.plan.short_title import short_title
 from splitbrain.experiments.results.store.folder import StoredRun
 from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.results.store.listed_plans import ListedPlans
+from splitbrain.experiments.results.store.listed_plans import ListedPlans, with_peers
 
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.setups import Setup
@@ -20,14 +20,17 @@ class RunNames(NamedTuple):
     usual: dict[str, Sequence[str]]  # by experiment, the values that its titles leave out
 
 
-def name_runs(runs: Sequence[Entry], plans: ListedPlans, *, beside: Sequence[str] = ()) -> RunNames:
+def name_runs(
+    runs: Sequence[Entry], plans: ListedPlans, *, beside: Sequence[str] = (), stored: Sequence[Entry] = ()
+) -> RunNames:
     """Name some runs. If those of an experiment differ only in their seed, no plan is read.
 
     Args:
         beside: the paths of the settings that have their own columns, and so stand in no name.
+        stored: all runs of the store, so that a name means the same under every filter.
     """
     experiments: dict[str, dict[tuple[str, ...], Entry]] = {}
-    for entry in sorted(runs, key=lambda entry: entry.created_ns):
+    for entry in sorted(with_peers(runs, stored), key=lambda entry: entry.created_ns):
         experiments.setdefault(entry.experiment, {})[entry.setup] = entry
     titles, usual = {}, {}
     for experiment, by_setup in experiments.items():

@@ -29,10 +29,12 @@ DISPENSABLE = {"fabric": 50, "created_ns": 50, "availability": 32, "seed": 30, T
 """The columns in the order in which a terminal drops them, each until so many characters of a name fit on a line."""
 
 
-def print_runs(out: Console, runs: Sequence[Entry], plans: ListedPlans, sorted_by: Sequence[str]) -> None:
+def print_runs(
+    out: Console, runs: Sequence[Entry], plans: ListedPlans, sorted_by: Sequence[str], *, stored: Sequence[Entry] = ()
+) -> None:
     """Print a line for each run. On a terminal a long name continues below, so that none of its values is lost."""
     measure_no_answers(runs, plans)
-    columns, names = columns_of(runs, plans, sorted_by), name_runs(runs, plans, beside=sorted_by)
+    columns, names = columns_of(runs, plans, sorted_by), name_runs(runs, plans, beside=sorted_by, stored=stored)
     cells = {column.name: [column.title, *map(column.text, runs)] for column in columns}
     cells[NAME][1:] = names.titles
     cells = {name: list(map(one_line, texts)) for name, texts in cells.items()}

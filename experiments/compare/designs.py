@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from splitbrain.experiments.compare.answer import outcome_records, verdict
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
@@ -27,12 +29,21 @@ def compare_designs(runs: Sequence[StoredRun], metrics: Sequence[str] = ()) -> C
     return comparison.with_lost(lost_runs(runs))
 
 
-def table_of_sides(sides: Sequence[Runs], metrics: Sequence[str] = ()) -> DesignTable:
-    """The table of designs, even of a single one. Raises as `compare_sides`."""
+def table_of_sides(
+    sides: Sequence[Runs], metrics: Sequence[str] = (), *, usual: Sequence[str] | None = None
+) -> DesignTable:
+    """The table of designs, even of a single one. Raises as `compare_sides`.
+
+    Args:
+        usual: the values that the sides' names leave out, if the caller has named them among more designs.
+    """
+    # Only a comparison has a table, so a single design meets itself.
+    comparison = compare_sides(sides if len(sides) > 1 else [sides[0], sides[0]], metrics=metrics, with_shift=False)
+    if usual is not None and comparison.names:
+        comparison = replace(comparison, names=comparison.names._replace(usual=tuple(usual)))
+    table = design_table(comparison)
     if len(sides) > 1:
-        return design_table(compare_sides(sides, metrics=metrics, with_shift=False))
-    # Only a comparison has a table, so the design meets itself.
-    table = design_table(compare_sides([sides[0], sides[0]], metrics=metrics, with_shift=False))
+        return table
     return table.with_rows([0])._replace(rows=(table.rows[0]._replace(title=name_sides(sides).titles[0]),))
 
 

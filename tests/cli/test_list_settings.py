@@ -190,3 +190,12 @@ def test_no_answers_is_the_length_that_the_cell_states_and_the_index_keeps_it(tm
     assert first.splitlines()[1].endswith(" 0.9 s")
     monkeypatch.delattr(listed_plans, "open_run")
     assert splitbrain("list", store=store).out == first
+
+
+@pytest.mark.parametrize("option", [("--where", "seed = 5"), ("--limit", "1")])
+def test_a_filter_changes_no_name(store, monkeypatch, option):
+    monkeypatch.setenv("COLUMNS", "200")
+    whole = [line.split() for line in splitbrain("list", store=store).out.splitlines()]
+    _, row, usual = (line.split() for line in splitbrain("list", *option, store=store).out.splitlines())
+    assert row in whole
+    assert usual == whole[-1]

@@ -58,3 +58,8 @@ def test_a_mistake_is_shown_at_the_field_until_it_is_corrected(visit, swept):
     page.fill("#filter", "raft: latency_p50_ms[op=write] < 1s")
     page.wait_for_selector("#count:text-is('4 of 8 runs')")
     assert not page.is_visible("#filter-problem")
+
+
+@pytest.mark.parametrize(("by", "name"), [("variant", "raft fsync=4ms</a>"), ("run", ">fsync=4ms<")])
+def test_a_name_keeps_the_settings_that_the_filter_made_equal(client_of, swept_once, by, name):
+    assert name in shown(client_of(swept_once), "variant:raft fsync=4ms", by)

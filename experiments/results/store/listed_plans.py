@@ -1,6 +1,6 @@
 """The plans behind the entries of the index. One is read for all runs with the same settings."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -8,6 +8,8 @@ from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import StoredRun, open_run
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.near_words import did_you_mean
+
+MOST_UNLISTED = 100  # combinations of settings; each costs the reading of a plan
 
 
 class ListedPlans:
@@ -34,6 +36,21 @@ class ListedPlans:
         if run.path not in self._settings:
             self._settings[run.path] = setting_texts(run.plan)
         return self._settings[run.path]
+
+
+def with_peers(listed: Sequence[Entry], stored: Sequence[Entry]) -> list[Entry]:
+    """Some runs, and the store's other runs of their experiments: of many, those with the newest settings.
+
+    Args:
+        stored: oldest first.
+    """
+    experiments = {entry.experiment for entry in listed}
+    folders = {entry.folder for entry in listed}
+    setups = {entry.setup for entry in listed}
+    others = [entry for entry in stored if entry.experiment in experiments and entry.folder not in folders]
+    unlisted = dict.fromkeys(entry.setup for entry in reversed(others) if entry.setup not in setups)
+    setups.update(list(unlisted)[:MOST_UNLISTED])
+    return [*listed, *(entry for entry in others if entry.setup in setups and not entry.problem)]
 
 
 def no_such_name(name: str, columns: Collection[str], paths: Collection[str]) -> str:

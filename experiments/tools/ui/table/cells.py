@@ -8,14 +8,17 @@ from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.overview.formatting import format_metric, plain
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, regions_text
+from splitbrain.experiments.results.store.listed_plans import with_peers
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.ui.group_result import group_result
 from splitbrain.experiments.tools.ui.layout import address, changed_address
 from splitbrain.experiments.tools.ui.results import RESULTS, badge, result_of, result_text
-from splitbrain.experiments.tools.ui.rows import Row, titles_of_groups
+from splitbrain.experiments.tools.ui.rows import Row, rows_of, titles_of_groups
+from splitbrain.experiments.tools.ui.served import served_entries
 from splitbrain.experiments.tools.ui.table.listing import PAGE_ROWS, Listing
 from splitbrain.experiments.tools.ui.table.outcome import outcome_of
 from splitbrain.experiments.tools.ui.table.ranking import best_value
+from splitbrain.experiments.tools.ui.table.store_names import store_names
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 
 STAR = "★ marks the best value among the rows without a remark on their result."
@@ -30,10 +33,22 @@ def drawn_table(listing: Listing) -> Child:
     """The current page of the table."""
     ranked = listing.rows if listing.is_ranked else []
     best = {metric: best_value(ranked, metric, listing.doubts) for metric in listing.metrics}
-    differences = titles_of_groups(listing.on_page) if listing.kind == "group" else {}
+    differences = _differences(listing)
     rows = [_row(listing, row, best, differences=differences.get(row.name, "")) for row in listing.on_page]
     table = h("table", h("thead", _headings(listing)), h("tbody", rows), cls="runs")
     return h("div", table, cls="frame", id="rows", tabindex="0", role="region", aria_label="Runs"), _foot(listing)
+
+
+def _differences(listing: Listing) -> dict[str, str]:
+    """By a row's name, what tells it from the store's others. The columns of runs do so if no settings are left out."""
+    entries = [entry for row in listing.on_page for entry in row.entries]
+    if listing.kind == "group":
+        peers = sorted(with_peers(entries, served_entries()), key=lambda entry: entry.created_ns)
+        return titles_of_groups(rows_of(peers, "group"))
+    names = store_names(entries)
+    if not names.has_unlisted:
+        return {}
+    return {row.name: names.words.get(row.first.setup, "") for row in listing.on_page}
 
 
 def best_first(column: str) -> str:

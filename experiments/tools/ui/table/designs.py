@@ -9,6 +9,7 @@ from splitbrain.experiments.compare.design_order import Orders, sorted_table
 from splitbrain.experiments.compare.design_screen import design_screen
 from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.compare.designs import table_of_sides
+from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.compare.split import split_runs
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.scenario import PLACE, SCENARIO
@@ -23,6 +24,7 @@ from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.tools.ui.rows import Row
 from splitbrain.experiments.tools.ui.served import served_entries, store
 from splitbrain.experiments.tools.ui.table.listing import Listing, matching_folders
+from splitbrain.experiments.tools.ui.table.store_names import StoreNames, store_names
 from splitbrain.experiments.views.report.design_headings import direction_of
 from splitbrain.experiments.views.report.design_view import design_view
 from splitbrain.experiments.views.report.markup import Child, Markup, h
@@ -120,12 +122,31 @@ def _compared(entries: Sequence[Entry], metrics: tuple[str, ...]) -> _Compared:
     complete = [entry for entry in entries if entry.state == "complete"]
     if not complete:
         raise BadRequest("no run that matches is complete")
-    key = store(), metrics, tuple((entry.folder, *entry.tags) for entry in complete)
+    names = store_names(complete)
+    key = store(), metrics, tuple((entry.folder, *entry.tags) for entry in complete), repr(names)
     if key not in _last:
         readable = OpenedRuns(complete)
         _last.clear()
-        _last[key] = _Compared(table_of_sides(split_runs(readable.of(complete)), metrics), readable.left_out)
+        sides = split_runs(readable.of(complete))
+        # Usual values must be the same with and without a filter, or a short name would change its meaning.
+        if (names.has_unlisted or names.usual) and (named := _named(sides, complete, names)):
+            table = table_of_sides(named, metrics, usual=names.usual)
+        else:
+            table = table_of_sides(sides, metrics)
+        _last[key] = _Compared(table, readable.left_out)
     return _last[key]
+
+
+def _named(sides: Sequence[Runs], entries: Sequence[Entry], names: StoreNames) -> list[Runs]:
+    """The sides under their names in the store; none if these don't tell them apart."""
+    by_folder = {entry.folder: entry for entry in entries}
+    named = []
+    for side in sides:
+        row = Row("variant", [by_folder[run.path.name] for run in side.runs])
+        tags = ", ".join(sorted({tag for entry in row.entries for tag in entry.tags}))
+        parts = row.title, names.words.get(row.first.setup), f"({tags})" if tags else ""
+        named.append(Runs(" ".join(filter(None, parts)), side.runs))
+    return named if len({side.name for side in named}) == len(named) else []
 
 
 def _name(shown: TableRow, row: Row) -> Child:
