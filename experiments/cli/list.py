@@ -67,6 +67,7 @@ def list_runs(
     checkers, models, anomalies, metrics, profiles, mutants, scenarios, terms, keys. A group is the runs of one command,
     and its line says what changed since the previous group of its experiment.
     A run is named by the settings, faults or code in which it differs from the store's other runs of its experiment.
+    The result of a run that is not ok names a check or an expectation that did not pass, and counts the others.
     Experiments and systems are listed by topic; with a TOPIC, those of that topic are described.
 
     \b

@@ -31,6 +31,12 @@ ALIASES = {
 }
 """What `--sort` takes for the name of a column."""
 
+RESULTS: Mapping[str, Callable[[Entry], Mapping[str, bool | str]]] = {
+    "checks": lambda entry: entry.verdicts,
+    "expectations": lambda entry: entry.unmet,
+}
+"""The keys of `--sort` that count a run's failures. The column `result` shows them."""
+
 
 class Column(NamedTuple):
     """A column of the list."""
@@ -41,8 +47,20 @@ class Column(NamedTuple):
     is_number: bool = False
 
 
-def _result_text(entry: Entry) -> str:
+def result_label(entry: Entry) -> str:
+    """How a run ended, without the reason."""
     return run_label(entry.state, ok=entry.ok) + (" (small)" if entry.too_small else "")
+
+
+def _result_text(entry: Entry) -> str:
+    """With the first check or expectation that did not pass: `NOT OK: linearizable +1`. Failures come first."""
+    results = {name: result for name, result in (entry.verdicts | entry.unmet).items() if result is not True}
+    if entry.ok or entry.state != "complete" or not results:
+        return result_label(entry)
+    first = min(results, key=lambda name: results[name] is not False)
+    reason = first if results[first] is False else f"{first} unknown"
+    more = f" +{len(results) - 1}" if len(results) > 1 else ""
+    return f"{result_label(entry)}: {reason}{more}"
 
 
 def _availability_text(entry: Entry) -> str:
@@ -82,7 +100,7 @@ def sort_keys_of(options: Sequence[str] | None) -> list[SortKey]:
 
 def columns_of(runs: Sequence[Entry], plans: ListedPlans, names: Sequence[str]) -> list[Column]:
     """The usual columns, and before the tags the named ones."""
-    usual = {column.name for column in USUAL}
+    usual = {*(column.name for column in USUAL), *RESULTS}
     named = [_column(runs, plans, name) for name in dict.fromkeys(names) if name not in usual]
     return [*USUAL[:-1], *named, USUAL[-1]]
 
@@ -167,6 +185,8 @@ def _sort_values(runs: Sequence[Entry], plans: ListedPlans, key: SortKey) -> lis
         return [str(value) if isinstance(value, dict) else value for value in fields]
     if not runs or any(name in entry.metrics for entry in runs):
         return [entry.metrics.get(name) for entry in runs]
+    if name in RESULTS:
+        return [_failed_and_unknown(RESULTS[name](entry)) for entry in runs]
     if name == NO_ANSWERS:
         measure_no_answers(runs, plans)
         return [entry.no_answers.length_ms if entry.no_answers else None for entry in runs]
@@ -178,6 +198,11 @@ def _sort_values(runs: Sequence[Entry], plans: ListedPlans, key: SortKey) -> lis
         paths = dict.fromkeys(path for entry in runs for path in plans.settings(entry))
         raise BadRequest(f"--sort {key}: {no_such_name(name, columns, paths)}")
     return [None if text is None else (size_order(text), text) for text in texts]
+
+
+def _failed_and_unknown(results: Mapping[str, bool | str]) -> tuple[int, int]:
+    values = list(results.values())
+    return values.count(False), values.count("unknown")
 
 
 def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
