@@ -63,3 +63,10 @@ def test_a_mistake_is_shown_at_the_field_until_it_is_corrected(visit, swept):
 @pytest.mark.parametrize(("by", "name"), [("variant", "raft fsync=4ms</a>"), ("run", ">fsync=4ms<")])
 def test_a_name_keeps_the_settings_that_the_filter_made_equal(client_of, swept_once, by, name):
     assert name in shown(client_of(swept_once), "variant:raft fsync=4ms", by)
+
+
+def test_the_ticked_metrics_of_variants_are_columns(client_of, swept_once):
+    page = shown(client_of(swept_once), "", "variant")
+    ticked = set(re.findall(r'id="metric-(\w+)" checked', page))
+    assert "availability" in ticked
+    assert ticked <= set(re.findall(r'id="sort-(\w+)"', page))

@@ -12,7 +12,7 @@ from splitbrain.experiments.tools.ui.served import folder_of, one_at_a_time, ser
 from splitbrain.experiments.tools.ui.table import controls
 from splitbrain.experiments.tools.ui.table.best import best_panel
 from splitbrain.experiments.tools.ui.table.cells import drawn_table
-from splitbrain.experiments.tools.ui.table.designs import designs_table
+from splitbrain.experiments.tools.ui.table.designs import designs_table, with_shown_metrics
 from splitbrain.experiments.tools.ui.table.listing import Listing, listing_of, matching_rows
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.verdicts import command_list
@@ -41,6 +41,8 @@ def table() -> Response:
     except BadRequest as error:
         rows, problem = [], str(error)
     listing = listing_of(rows)
+    if listing.kind == "variant":
+        listing = with_shown_metrics(listing)
     why_empty = "Correct the filter to see runs." if problem else "No run matches."
     results = _results(listing) if rows else h("p", why_empty, cls="empty", role="status")
     body = (

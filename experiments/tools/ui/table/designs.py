@@ -72,6 +72,19 @@ def designs_table(listing: Listing) -> Child:
     return h("div", view, [h("p", note, cls="note caveat") for note in notes], id="rows")
 
 
+def with_shown_metrics(listing: Listing) -> Listing:
+    """Until the user chooses, the table has its own usual metrics, which are not those of runs."""
+    if "metric" in request.args:
+        return listing
+    entries = [entry for design in _newest(_matching_designs(listing)) for entry in design]
+    try:
+        table = _compared(entries, ()).table
+    except (BadRequest, StoreError):
+        return listing
+    names = dict.fromkeys((*(column.name for column in table.shown), listing.sort))
+    return listing._replace(metrics=[name for name in names if name in listing.all_metrics])
+
+
 def _on_partial_matches(table: DesignTable) -> list[str]:
     """A note on the designs that are listed although some of their runs don't pass the filters."""
     matching = matching_folders()
