@@ -28,6 +28,9 @@ def listed(client, text):
         ("latency_p50_ms < 0.003 s", None),
         ("variant = 'raft'", None),
         ("raft fsync=4ms OR seed:1", "variant = 'raft' AND cluster.fsync = 4ms OR seed = 1"),
+        ("variant:raft latency_p50_ms[op=write]>0ms", "variant = 'raft'"),
+        ("latency_p50_ms[op=write] > 0 ms -seed:1 raft", "variant = 'raft' AND seed != 1"),
+        ("seed:1 linearizable is valid OR seed:9", "linearizable is valid AND seed = 1"),
     ],
 )
 def test_the_filter_selects_what_where_does(client_of, swept_once, text, condition):

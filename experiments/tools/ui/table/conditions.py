@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from splitbrain.experiments.measure.expect.grammar import UNITS
+from splitbrain.experiments.results.store.condition_terms import QUOTED, terms_of, with_terms_replaced
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.ui.served import store
@@ -14,6 +15,9 @@ KEYWORDS = ("OR", "NOT", "IN", "IS", "LIKE", "ILIKE", "BETWEEN", "CASE")
 OPERATORS = ("+", "-", "*", "/", "&&", "||")
 VERDICT = re.compile(r"\bis (?:valid|invalid|passed|failed)\b")
 SIGN_OR_CALL = re.compile(r"[<>=\u2264\u2265\u2260]|\w\(")
+COMPARISON = re.compile(rf"{SIGN_OR_CALL.pattern}|\w:")
+WORD = re.compile(rf"(?:{QUOTED}|\[[^\[\]]*\]|\([^()]*\)|\S)+")  # quotes and brackets may hold spaces
+INNER_WORDS = (*KEYWORDS, *OPERATORS, "AND")
 
 
 def matching(entries: Sequence[Entry], text: str) -> list[Entry]:
@@ -27,7 +31,38 @@ def matching(entries: Sequence[Entry], text: str) -> list[Entry]:
         with suppress(BadRequest):
             if found := filtered(entries, text):  # what looked like a condition are the words of a note
                 return found
+        if _is_beyond_short_terms(text) and (joined := _with_and_for_spaces(entries, text)) != text:
+            return _where(entries, joined)
         raise
+
+
+def _with_and_for_spaces(entries: Sequence[Entry], text: str) -> str:
+    """The condition with AND between terms that only a space joins.
+
+    A word counts as a term only if some run has it. Else it is more likely a mistake, which must be explained.
+    """
+    replacements = {}
+    for term in terms_of(text):
+        parts = _parts(term.text)
+        words = [part for part in parts if not (COMPARISON.search(part) or VERDICT.search(part))]
+        if len(parts) > 1 and all(filtered(entries, word) for word in words):
+            replacements[term] = f"({' AND '.join(parts)})"
+    return with_terms_replaced(text, replacements)
+
+
+def _parts(term: str) -> list[str]:
+    """Split at the spaces that stand inside no comparison."""
+    parts: list[str] = []
+    previous = ""
+    for word in WORD.findall(term):
+        is_continued = previous.endswith(tuple("<>=:")) or previous.upper() in INNER_WORDS
+        continues = word.startswith(tuple("<>=!")) or word in UNITS or word.upper() in INNER_WORDS
+        if parts and (is_continued or continues):
+            parts[-1] += f" {word}"
+        else:
+            parts.append(word)
+        previous = word
+    return parts
 
 
 def _where(entries: Sequence[Entry], condition: str) -> list[Entry]:
