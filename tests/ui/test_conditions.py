@@ -4,10 +4,13 @@ import html
 import re
 
 import pytest
+from msgspec.structs import replace
 
 from splitbrain.experiments.results.store.filters import RunFilter, filtered
-from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.marks import note
+from splitbrain.experiments.tools.ui.rows import Row
+from splitbrain.experiments.tools.ui.table.ranking import doubts_about
 
 
 def shown(client, text, by="run"):
@@ -73,3 +76,11 @@ def test_the_ticked_metrics_of_variants_are_columns(client_of, swept_once):
     ticked = set(re.findall(r'id="metric-(\w+)" checked', page))
     assert "availability" in ticked
     assert ticked <= set(re.findall(r'id="sort-(\w+)"', page))
+
+
+def test_a_failed_check_costs_the_other_seeds_their_stars_and_a_missed_expectation_does_not():
+    good = Entry(folder="good", group="g", state="complete", ok=True, verdicts={"set": True})
+    slow = replace(good, folder="slow", ok=False, unmet={"availability > 75%": False})
+    wrong = replace(good, folder="wrong", ok=False, verdicts={"set": False})
+    assert doubts_about([Row("run", [good])], [good, slow]) == {}
+    assert doubts_about([Row("run", [good])], [good, wrong]) == {"good": "set failed with other seeds"}
