@@ -97,3 +97,12 @@ def test_a_heading_in_the_ui_sorts_the_designs_and_keeps_the_focus(store, visit)
         page.keyboard.press("Enter")
         page.wait_for_selector(f"[aria-sort={direction}] #sort-availability")
         assert shown_order(page) == printed_order(store, key)
+
+
+@pytest.mark.parametrize("by", ["run", "variant"])
+def test_the_headings_stay_in_view(visit, swept, by):
+    page = visit(swept, f"/?by={by}")
+    page.add_style_tag(content="tbody tr { height: 500px; }")
+    page.evaluate("scrollTo({ top: 900, behavior: 'instant' })")
+    bar = page.locator(".bar").bounding_box()
+    assert page.wait_for_selector("thead.following").bounding_box()["y"] == pytest.approx(bar["height"], abs=2)

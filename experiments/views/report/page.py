@@ -23,6 +23,7 @@ SCRIPTS = (
     "spacetime.js",
     "scene.js",
     "sort.js",
+    "headings.js",
     "theme.js",
     "snapshot.js",
     "save_chart.js",
