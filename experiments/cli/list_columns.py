@@ -28,6 +28,9 @@ ALIASES = {
     "result": "ok",
     "available": "availability",
     "no_answers": NO_ANSWERS,
+    "no answers": NO_ANSWERS,
+    "p50": "latency_p50_ms",
+    "p99": "latency_p99_ms",
 }
 """What `--sort` takes for the name of a column."""
 
