@@ -128,7 +128,7 @@ class Run(NamedTuple):
 
 
 def _harms(run: StoredRun, field: str) -> list[Harm]:
-    from splitbrain.experiments.results.harms.phrases import harm_text
+    from splitbrain.experiments.results.harms.cells.phrases import harm_text
     from splitbrain.experiments.results.survival.calm_runs import measured_in_group
 
     summary = measured_in_group(run).summary

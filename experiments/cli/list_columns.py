@@ -77,7 +77,7 @@ def _no_answers_text(entry: Entry) -> str:
     length_ms, is_bound = entry.no_answers or NoAnswers()
     if not length_ms:
         return "" if length_ms is None else "0 s"
-    from splitbrain.experiments.results.harms.words import length_text  # lazy: only an outage needs it
+    from splitbrain.experiments.results.harms.cells.words import length_text  # lazy: only an outage needs it
 
     return bounded(length_text(length_ms), is_bound=is_bound)
 
@@ -220,7 +220,7 @@ def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
 
 def _no_answers(entry: Entry, plans: ListedPlans) -> NoAnswers | None:
     """None if the run was removed or damaged since it was listed."""
-    from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run  # lazy: the index has most
+    from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run  # lazy: the index has most
 
     folder = plans.store / entry.folder
     with suppress(StoreError):

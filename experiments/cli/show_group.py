@@ -8,8 +8,8 @@ from rich.console import Console
 
 from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.define.scenario import OWN, UNTITLED
-from splitbrain.experiments.results.harms.markdown import paragraphs
 from splitbrain.experiments.results.harms.runs import with_harms
+from splitbrain.experiments.results.harms.table.markdown import paragraphs
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.lost import lost_runs

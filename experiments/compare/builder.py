@@ -42,9 +42,9 @@ from splitbrain.experiments.compare.stored_tables import classified_table, table
 from splitbrain.experiments.compare.titles import Names, name_sides
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.phases import faults_among
+from splitbrain.experiments.results.harms.measure.severity import worst_first
 from splitbrain.experiments.results.harms.runs import against_calm
-from splitbrain.experiments.results.harms.severity import worst_first
-from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.overview.results import fabrics_text
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun

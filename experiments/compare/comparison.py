@@ -21,7 +21,7 @@ from splitbrain.experiments.compare.parameters import Difference
 from splitbrain.experiments.compare.sides import Matched, Side
 from splitbrain.experiments.compare.user_changes import Certainty, Section, Undecided
 from splitbrain.experiments.measure.over_seeds import OverSeeds
-from splitbrain.experiments.results.harms.table import HarmTable
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.results.survival.table import Survival

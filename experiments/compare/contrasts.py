@@ -13,15 +13,15 @@ from splitbrain.experiments.compare import measures
 from splitbrain.experiments.compare.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.words import versus
-from splitbrain.experiments.results.harms import cause_words, words
-from splitbrain.experiments.results.harms.medians import MedianOutage, Shown
-from splitbrain.experiments.results.harms.phrases import requests_of_clients
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.severity import severity
-from splitbrain.experiments.results.harms.stated import has_less_throughput
-from splitbrain.experiments.results.harms.statements import topic_text
-from splitbrain.experiments.results.harms.table import hides_losses, usual_impact
-from splitbrain.experiments.results.harms.unanswered import Unanswered
+from splitbrain.experiments.results.harms.cells import cause_words, words
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.medians import MedianOutage, Shown
+from splitbrain.experiments.results.harms.cells.phrases import requests_of_clients
+from splitbrain.experiments.results.harms.cells.stated import has_less_throughput
+from splitbrain.experiments.results.harms.cells.statements import topic_text
+from splitbrain.experiments.results.harms.cells.unanswered import Unanswered
+from splitbrain.experiments.results.harms.measure.severity import severity
+from splitbrain.experiments.results.harms.table.harm_table import hides_losses, usual_impact
 from splitbrain.experiments.results.store.harms import Slot
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.plurals import counted

@@ -10,8 +10,8 @@ from splitbrain.experiments.results.harms.blocks.block import Block, Remark
 from splitbrain.experiments.results.harms.blocks.builder import block_of, blocks_of
 from splitbrain.experiments.results.harms.blocks.worst_places import worst_place_block
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import CALM, HarmTable
+from splitbrain.experiments.results.harms.table.harm_table import CALM, HarmTable
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.heads import first_leaders
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.results.survival.fault_variants import as_scenario

@@ -19,10 +19,10 @@ from splitbrain.experiments.define.plan.scenarios import (
     scenario_of,
 )
 from splitbrain.experiments.define.spec.amounts import size_order
-from splitbrain.experiments.results.harms.result import Result, at_the_end, before_faults, periods_of, whole
+from splitbrain.experiments.results.harms.cells.design_cell import Result, at_the_end, before_faults, periods_of, whole
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import BEYOND_CALM, FAULTS
+from splitbrain.experiments.results.harms.table.harm_table import BEYOND_CALM, FAULTS
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import StoredRun
 
 BASELINE = "baseline"

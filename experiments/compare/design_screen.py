@@ -14,9 +14,9 @@ from splitbrain.experiments.compare.whole_runs import whole_runs, with_results_f
 from splitbrain.experiments.results.harms.blocks.block import Block
 from splitbrain.experiments.results.harms.blocks.lines import block_lines
 from splitbrain.experiments.results.harms.blocks.markdown import block_markdown
-from splitbrain.experiments.results.harms.layout import wrapped
-from splitbrain.experiments.results.harms.markdown import paragraphs
-from splitbrain.experiments.results.harms.table import CALM
+from splitbrain.experiments.results.harms.table.harm_table import CALM
+from splitbrain.experiments.results.harms.table.layout import wrapped
+from splitbrain.experiments.results.harms.table.markdown import paragraphs
 
 WHOLE_RUNS = "whole runs"
 ALL_SCENARIOS = "all scenarios"

@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.settings import LACKING, Setting
 from splitbrain.experiments.compare.shown_columns import TIME_SERVED, shown_columns
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table import checks_losses, has_all_writes, hides_losses
+from splitbrain.experiments.results.harms.table.harm_table import checks_losses, has_all_writes, hides_losses
 from splitbrain.experiments.results.overview.readings import LOST
 
 T = TypeVar("T")

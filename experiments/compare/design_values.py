@@ -1,6 +1,6 @@
 """Reads one value of the table of designs from a case: the runs of one design under one failure, one for each seed.
 
-A case also has *cells*, those of the table of harms (`harms/result.py`), which state such things as `no answers 2 s`.
+A case also has *cells*, those of the table of harms (`harms/cells/design_cell.py`), which state such things as `no answers 2 s`.
 Outages, slowness and losses are read from the cells, seed by seed. A value is the median over all seeds.
 """
 
@@ -14,12 +14,12 @@ from splitbrain.experiments.compare.design_rows import Case
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
-from splitbrain.experiments.results.harms import words
-from splitbrain.experiments.results.harms.medians import Shown, median_count, median_harm
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.seed import Seed, topics_of
-from splitbrain.experiments.results.harms.table import checks_losses
-from splitbrain.experiments.results.harms.unanswered import longest_outage_in
+from splitbrain.experiments.results.harms.cells import words
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.medians import Shown, median_count, median_harm
+from splitbrain.experiments.results.harms.cells.run_cell import Seed, topics_of
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_in
+from splitbrain.experiments.results.harms.table.harm_table import checks_losses
 from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,

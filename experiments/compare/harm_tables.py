@@ -8,7 +8,7 @@ from splitbrain.experiments.compare.comparison import Comparison, SidesTable
 from splitbrain.experiments.compare.scenarios import tables_by_design
 from splitbrain.experiments.compare.sides import ComparableSide, Side
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.harm_table import harm_table
 from splitbrain.experiments.results.survival.table import Survival

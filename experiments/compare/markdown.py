@@ -11,8 +11,8 @@ from splitbrain.experiments.compare.design_table import design_table, has_design
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.results.harms.markdown import MEANING as MEANING
-from splitbrain.experiments.results.harms.markdown import escaped, markdown_lines
+from splitbrain.experiments.results.harms.table.markdown import MEANING as MEANING
+from splitbrain.experiments.results.harms.table.markdown import escaped, markdown_lines
 from splitbrain.experiments.results.overview.cell import VariantCell
 
 DIFFERENCES_SHOWN = 10

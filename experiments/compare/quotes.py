@@ -14,8 +14,8 @@ from splitbrain.experiments.compare.contrasts import Contrast, Reader, readers_o
 from splitbrain.experiments.compare.finding import Finding, Quote
 from splitbrain.experiments.compare.findings import findings_of
 from splitbrain.experiments.compare.words import has_numbers_of
-from splitbrain.experiments.results.harms.result import Result, under_all_steps, whole
-from splitbrain.experiments.results.harms.table import CALM, CHECKS, HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.cells.design_cell import Result, under_all_steps, whole
+from splitbrain.experiments.results.harms.table.harm_table import CALM, CHECKS, HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.store import StoredRun
 
 ALL_STEPS = "all steps"

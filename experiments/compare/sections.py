@@ -34,7 +34,7 @@ from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.results.harms.user_names import requests_text
+from splitbrain.experiments.results.harms.cells.user_names import requests_text
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.store import StoredRun
 

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from splitbrain.experiments.compare.design_blocks import Steps
-from splitbrain.experiments.results.harms.table import HarmCell
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell
 from splitbrain.experiments.results.overview.readings import ANSWERED, STALE
 from splitbrain.experiments.results.store.harms import Topic
 

@@ -6,11 +6,11 @@ import numpy as np
 
 from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests
 from splitbrain.experiments.measure.users.table import Table
-from splitbrain.experiments.results.harms.classes import classify
-from splitbrain.experiments.results.harms.evidence import Evidence
-from splitbrain.experiments.results.harms.evidence_file import read_evidence
-from splitbrain.experiments.results.harms.machine_lag import without_lag
+from splitbrain.experiments.results.harms.evidence.classes import classify
+from splitbrain.experiments.results.harms.evidence.file import read_evidence
+from splitbrain.experiments.results.harms.evidence.gather import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.search.machine_lag import without_lag
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.harms import DELIVERY, LOAD_CHANGE
 from splitbrain.experiments.results.store.lag import Lag, has_lag, lag_of

@@ -29,7 +29,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import OverSeeds, bounded
-from splitbrain.experiments.results.harms.table import HarmRow, HarmTable, plain_row
+from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable, plain_row
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL, as_in_cells
 

@@ -29,8 +29,8 @@ from splitbrain.experiments.compare.sides import is_closed_loop
 from splitbrain.experiments.compare.user_changes import CellChange, Section, UserRow
 from splitbrain.experiments.compare.words import has_lag_bound, side_texts
 from splitbrain.experiments.measure.over_seeds import OverSeeds
-from splitbrain.experiments.results.harms.result import whole
-from splitbrain.experiments.results.harms.unanswered import longest_outage
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
 from splitbrain.experiments.results.store import StoredRun
 
 ALL_USERS = "all users"

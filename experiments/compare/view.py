@@ -15,9 +15,9 @@ from splitbrain.experiments.compare.details import print_details, print_metrics
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.screen import facts
 from splitbrain.experiments.compare.tables import shown_tables
-from splitbrain.experiments.results.harms.layout import MOST_NAMES, table_lines, wrapped
-from splitbrain.experiments.results.harms.lines import fitted_lines
-from splitbrain.experiments.results.harms.table import HarmTable
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
+from splitbrain.experiments.results.harms.table.layout import MOST_NAMES, table_lines, wrapped
+from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.text.plurals import counted
 

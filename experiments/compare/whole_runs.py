@@ -19,7 +19,7 @@ from splitbrain.experiments.results.harms.blocks.block import (
     single_column,
 )
 from splitbrain.experiments.results.harms.blocks.usual import USUAL_LATENCY, USUAL_THROUGHPUT
-from splitbrain.experiments.results.harms.table import CALM
+from splitbrain.experiments.results.harms.table.harm_table import CALM
 from splitbrain.experiments.results.overview.readings import P50, STALE, THROUGHPUT
 
 OUTCOME = "outcome"

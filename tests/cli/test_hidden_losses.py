@@ -6,9 +6,9 @@ import pytest
 from support.command import splitbrain, write
 from support.plans.small import plans_of
 
-from splitbrain.experiments.results.harms.markdown import markdown_lines
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import MAY_HIDE, NONE_FOUND, NOT_CHECKED
+from splitbrain.experiments.results.harms.table.harm_table import MAY_HIDE, NONE_FOUND, NOT_CHECKED
+from splitbrain.experiments.results.harms.table.markdown import markdown_lines
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.caveats import HIDDEN_LOSSES
 from splitbrain.experiments.run.execute import execute
 

@@ -9,7 +9,7 @@ import pytest
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.chaos.controller import Controller
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.run import runner
 

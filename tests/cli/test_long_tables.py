@@ -8,11 +8,11 @@ from support.command import has_words, splitbrain, write
 from support.stores import made_harms
 
 from splitbrain.experiments.cli import cli
-from splitbrain.experiments.results.harms.alike_places import joined_places
-from splitbrain.experiments.results.harms.lines import STEPS, fitted_lines
-from splitbrain.experiments.results.harms.row_strips import row_strips
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.statements import Statement
+from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.table.alike_places import joined_places
+from splitbrain.experiments.results.harms.table.lines import STEPS, fitted_lines
+from splitbrain.experiments.results.harms.table.row_strips import row_strips
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.results.survival.harm_table import harm_table

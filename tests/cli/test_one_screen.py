@@ -16,9 +16,9 @@ from splitbrain.experiments.cli.run import answer
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.designs import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence import Evidence, RequestRows
-from splitbrain.experiments.results.harms.evidence_file import read_evidence, write_evidence
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestRows
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.results import overview
 from splitbrain.experiments.results.overview.strips import strips_of
 from splitbrain.experiments.results.store import find_runs

@@ -16,9 +16,9 @@ from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.designs import compare_designs
 from splitbrain.experiments.results.harms.blocks.arranged import arranged
 from splitbrain.experiments.results.harms.blocks.lines import block_lines
-from splitbrain.experiments.results.harms.cause_words import outage_text
-from splitbrain.experiments.results.harms.table import CHECKS, usual_impact
-from splitbrain.experiments.results.harms.words import latency_text, length_text
+from splitbrain.experiments.results.harms.cells.cause_words import outage_text
+from splitbrain.experiments.results.harms.cells.words import latency_text, length_text
+from splitbrain.experiments.results.harms.table.harm_table import CHECKS, usual_impact
 from splitbrain.experiments.results.store import find_runs
 
 DRAWS = (draw_faulty_file, draw_incident_file, draw_further_file)

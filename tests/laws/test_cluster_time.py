@@ -10,7 +10,7 @@ import duckdb
 import pytest
 
 import splitbrain
-from splitbrain.experiments.results.harms.outages import outages_of
+from splitbrain.experiments.results.harms.causes.outages import outages_of
 
 EAGER = {"rate": "100/s", "timeout": "1s", "routing": {"choose": "spread", "failover": "never"}}
 LONGEST_WAIT_MS = """

@@ -14,7 +14,7 @@ from support import command
 from support.laws.harm_truth import time_ms
 
 import splitbrain
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.query import query
 
 COMMANDS = """

@@ -12,7 +12,7 @@ from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import MS, SECOND, settings_from
 from splitbrain.actors.state.ring import Layout, Member, Ring, hash_of, partition_of
 from splitbrain.experiments.define.plan.parameters import default_parameters_of, parameters_of
-from splitbrain.experiments.results.harms.states import states_of
+from splitbrain.experiments.results.harms.causes.states import states_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
 
 

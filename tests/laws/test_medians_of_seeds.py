@@ -14,11 +14,11 @@ from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
 
 from splitbrain.experiments.compare.design_values import metric_text
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import usual_impact
-from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run
-from splitbrain.experiments.results.harms.words import latency_text, length_text
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.cells.words import latency_text, length_text
+from splitbrain.experiments.results.harms.table.harm_table import usual_impact
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import runs
 
 METRICS = ("availability", "latency_p50_ms", "latency_p99_ms")

@@ -10,8 +10,8 @@ from support.laws.harm_files import draw_incident_file
 from support.laws.harm_losses import FINAL, lost
 from support.laws.stored_files import ran
 
-from splitbrain.experiments.results.harms.cause_words import outage_text
-from splitbrain.experiments.results.harms.statements import topic_text
+from splitbrain.experiments.results.harms.cells.cause_words import outage_text
+from splitbrain.experiments.results.harms.cells.statements import topic_text
 
 GONE_BY_STEP = f"""
     WITH finals AS (SELECT key, try_cast(result AS BIGINT[]) AS elements FROM history r {FINAL} WHERE outcome = 'ok'),

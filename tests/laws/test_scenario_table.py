@@ -16,7 +16,7 @@ import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.define.scenario import LeftOut, ScenarioPlan
-from splitbrain.experiments.results.harms.markdown import escaped
+from splitbrain.experiments.results.harms.table.markdown import escaped
 from splitbrain.experiments.results.store.folder import runs as stored_runs
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import PoolSteps, UserGroup

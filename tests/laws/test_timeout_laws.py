@@ -9,7 +9,7 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.define.spec.document import read_tree
 from splitbrain.experiments.define.spec.points import COMMON
-from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.survival.builder import survival_of
 
 ROWS = read_tree(COMMON).plain()["scenarios"]

@@ -14,9 +14,9 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sides import by_design
-from splitbrain.experiments.results.harms.answer import worst_cell
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.harms.table.answer import worst_cell
+from splitbrain.experiments.results.harms.table.harm_table import untested_count
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.store.summary import StepRecord
 

@@ -15,7 +15,7 @@ from support.outside.grafana_view import results_of
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.compare.sides import by_point
 from splitbrain.experiments.measure.metric_titles import short_value
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.meters.families import SERVED_FAMILY
 from splitbrain.experiments.results.overview.served import pool_title
 from splitbrain.experiments.results.store import find_group, find_runs, tables

@@ -10,10 +10,9 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.compare.sentences import clause, quoted, sentence
-from splitbrain.experiments.results.harms.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.statements import statements_of
-from splitbrain.experiments.results.harms.table import (
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.table.harm_table import (
     CALM,
     FAULTS,
     NOT_CHECKED,
@@ -22,6 +21,7 @@ from splitbrain.experiments.results.harms.table import (
     checks_losses,
     usual_cell,
 )
+from splitbrain.experiments.results.harms.table.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.text.node_ranges import short_lists

@@ -17,11 +17,11 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import percentiles
-from splitbrain.experiments.results.harms.baseline import Baseline, baseline_of, first_answer_ns
-from splitbrain.experiments.results.harms.classes import classify
-from splitbrain.experiments.results.harms.evidence import Evidence, Facts, Mask
-from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
-from splitbrain.experiments.results.harms.throughput import Throughput
+from splitbrain.experiments.results.harms.evidence.classes import classify
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, Mask
+from splitbrain.experiments.results.harms.measure.severity import is_about_as_many, worst_first
+from splitbrain.experiments.results.harms.search.baseline import Baseline, baseline_of, first_answer_ns
+from splitbrain.experiments.results.harms.search.throughput import Throughput
 from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, HarmSums, Impact, StepRow
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -56,7 +56,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
     impact = _with_facts(impact, run, baseline, calm)
     if not run.rows.lag_ns.any():
         return impact
-    from splitbrain.experiments.results.harms import machine_lag  # lazy: only hosts on Ray lag
+    from splitbrain.experiments.results.harms.search import machine_lag  # lazy: only hosts on Ray lag
 
     best_waits_ms = dict(_median_waits_ms(machine_lag.without_lag(baseline.usual)))
     impact = machine_lag.with_lateness(impact, run)

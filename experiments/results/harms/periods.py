@@ -11,21 +11,21 @@ import numpy as np
 from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms import criteria
-from splitbrain.experiments.results.harms.attribution import pauses_with_rows, with_rows
-from splitbrain.experiments.results.harms.baseline import Baseline
-from splitbrain.experiments.results.harms.evidence import Evidence, Mask, UserSet
-from splitbrain.experiments.results.harms.fragment import Fragment
-from splitbrain.experiments.results.harms.hung_clients import lost_throughput
-from splitbrain.experiments.results.harms.joining import joined
-from splitbrain.experiments.results.harms.long_pauses import long_pauses
-from splitbrain.experiments.results.harms.measure import HarmMeasure
-from splitbrain.experiments.results.harms.ongoing import ongoing_harms
-from splitbrain.experiments.results.harms.search import callers, search
-from splitbrain.experiments.results.harms.spared import hit_users, tallies_of
-from splitbrain.experiments.results.harms.stretches import is_gap_by_chance
-from splitbrain.experiments.results.harms.sums import sums_of
-from splitbrain.experiments.results.harms.unknown import unknown_harms
+from splitbrain.experiments.results.harms.attribution.ongoing import ongoing_harms
+from splitbrain.experiments.results.harms.attribution.rules import pauses_with_rows, with_rows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, UserSet
+from splitbrain.experiments.results.harms.measure.harm import HarmMeasure
+from splitbrain.experiments.results.harms.measure.sums import sums_of
+from splitbrain.experiments.results.harms.measure.unknown import unknown_harms
+from splitbrain.experiments.results.harms.search import criteria
+from splitbrain.experiments.results.harms.search.baseline import Baseline
+from splitbrain.experiments.results.harms.search.fragment import Fragment
+from splitbrain.experiments.results.harms.search.hung_clients import lost_throughput
+from splitbrain.experiments.results.harms.search.joining import joined
+from splitbrain.experiments.results.harms.search.long_pauses import long_pauses
+from splitbrain.experiments.results.harms.search.scan import callers, search
+from splitbrain.experiments.results.harms.search.spared import hit_users, tallies_of
+from splitbrain.experiments.results.harms.search.stretches import is_gap_by_chance
 from splitbrain.experiments.results.store.harms import NO_ROW, AsUsual, Harm, HarmSums, Impact, LateTime
 
 
@@ -54,7 +54,7 @@ def _apart_from_lag(
     """The fragments that the machine's lag can't explain, and the times of the others."""
     if not run.rows.lag_ns.any():
         return fragments, ()
-    from splitbrain.experiments.results.harms.machine_lag import (  # lazy: only hosts on Ray lag
+    from splitbrain.experiments.results.harms.search.machine_lag import (  # lazy: only hosts on Ray lag
         is_due_to_lag,
         late_times_of,
     )

@@ -17,15 +17,15 @@ from msgspec.structs import replace
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
 from splitbrain.experiments.define.scenario import is_under_chaos
-from splitbrain.experiments.results.harms.checks import with_checks
-from splitbrain.experiments.results.harms.doubles import with_doubles
+from splitbrain.experiments.results.harms.measure.checks import with_checks
+from splitbrain.experiments.results.harms.measure.doubles import with_doubles
 from splitbrain.experiments.results.store import StoredRun, StoreError, Summary, open_run
 from splitbrain.experiments.results.store.harms import Impact
 
 if TYPE_CHECKING:  # the search imports numpy, which showing a summary does not need
     from splitbrain.experiments.measure.checkers.verdict import Verdict
     from splitbrain.experiments.measure.recording import Recording
-    from splitbrain.experiments.results.harms.evidence import Evidence
+    from splitbrain.experiments.results.harms.evidence.gather import Evidence
     from splitbrain.experiments.results.harms.impact import Calm
 
 Run: TypeAlias = tuple[Plan, Summary]
@@ -35,8 +35,8 @@ def impact_of_new_run(
     folder: Path, plan: Plan, recording: Recording, metrics: Mapping[str, float], verdicts: Iterable[Verdict]
 ) -> Impact:
     """The harms of a run that has just ended, except its checks and doubles. Raises OSError."""
-    from splitbrain.experiments.results.harms.evidence import evidence_of
-    from splitbrain.experiments.results.harms.evidence_file import write_evidence
+    from splitbrain.experiments.results.harms.evidence.file import write_evidence
+    from splitbrain.experiments.results.harms.evidence.gather import evidence_of
     from splitbrain.experiments.results.harms.impact import impact_of
 
     evidence = evidence_of(plan, recording, metrics, verdicts)
@@ -46,7 +46,7 @@ def impact_of_new_run(
 
 def impact_in(plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Impact:
     """The harms to the requests of a run that is still being judged."""
-    from splitbrain.experiments.results.harms.evidence import evidence_of
+    from splitbrain.experiments.results.harms.evidence.gather import evidence_of
     from splitbrain.experiments.results.harms.impact import impact_of
 
     return impact_of(evidence_of(plan, recording, metrics))
@@ -139,7 +139,7 @@ def _is_calm(plan: Plan) -> bool:
 
 def stored_evidence(folder: Path) -> Evidence | None:
     """The evidence of a stored run of any release; None if its folder can't be read."""
-    from splitbrain.experiments.results.harms.evidence_file import read_evidence, unpacked
+    from splitbrain.experiments.results.harms.evidence.file import read_evidence, unpacked
 
     if evidence := read_evidence(folder):
         return evidence
@@ -163,8 +163,8 @@ def _evidence_from_record(folder: Path, _changed_ns: int) -> bytes | None:
 
 
 def _packed_record(folder: Path) -> bytes | None:
-    from splitbrain.experiments.results.harms.evidence import evidence_of
-    from splitbrain.experiments.results.harms.evidence_file import packed
+    from splitbrain.experiments.results.harms.evidence.file import packed
+    from splitbrain.experiments.results.harms.evidence.gather import evidence_of
     from splitbrain.experiments.results.store.recorded import recording_of
 
     with suppress(StoreError):

@@ -6,7 +6,7 @@ from typing import TypeAlias
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.results.harms.marks import IN_ASCII
+from splitbrain.experiments.results.harms.table.marks import IN_ASCII
 from splitbrain.experiments.text.folding import HANG, folded
 
 LINES, COLUMNS = 40, 80

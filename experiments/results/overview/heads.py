@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
+from splitbrain.experiments.results.harms.cells.user_names import short_region
+from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.user_names import short_region
-from splitbrain.experiments.results.harms.words import some
 
 
 def first_leaders(runs: Sequence[Run]) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Pool, Table
-from splitbrain.experiments.results.harms.user_names import users_text
+from splitbrain.experiments.results.harms.cells.user_names import users_text
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 

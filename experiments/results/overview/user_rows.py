@@ -14,7 +14,7 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.measure.metrics.reading import counts_all_losses, may_hide_losses
 from splitbrain.experiments.measure.over_seeds import over_seeds
-from splitbrain.experiments.results.harms.user_names import users_text
+from splitbrain.experiments.results.harms.cells.user_names import users_text
 from splitbrain.experiments.results.overview.cell import Row, VariantCell, cell_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import (

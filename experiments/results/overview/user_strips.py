@@ -8,10 +8,10 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.results.harms.marks import ORDER, marks_of, median_marks
-from splitbrain.experiments.results.harms.series import ClassCounts, series_of
-from splitbrain.experiments.results.harms.user_names import short_region, users_text
-from splitbrain.experiments.results.harms.words import FEW
+from splitbrain.experiments.results.harms.cells.user_names import short_region, users_text
+from splitbrain.experiments.results.harms.cells.words import FEW
+from splitbrain.experiments.results.harms.table.marks import ORDER, marks_of, median_marks
+from splitbrain.experiments.results.harms.table.series import ClassCounts, series_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import STEPS, UserGroup

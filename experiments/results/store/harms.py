@@ -168,7 +168,7 @@ class StepRow(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class HarmSums(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """For each possible cell, its harms of each kind measured as one. `harms/sums.py` has the rules."""
+    """For each possible cell, its harms of each kind measured as one. `harms/measure/sums.py` has the rules."""
 
     start: tuple[Harm, ...] = ()
     usual: tuple[Harm, ...] = ()

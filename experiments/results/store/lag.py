@@ -1,4 +1,4 @@
-"""What a run's metrics would be without the machine's lag. `harms/lag_effect.py` has measured its effect.
+"""What a run's metrics would be without the machine's lag. `harms/evidence/lag_effect.py` has measured its effect.
 
 Each metric of performance is a range, from the measured value to the *best* one, which it could have had without lag.
 The lag *leaves it open* if the two differ by a change that matters. A value that is mostly lag is shown as a bound.

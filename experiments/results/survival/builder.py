@@ -13,9 +13,9 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import design_of, is_baseline, row_title, scenario_of, setup_of
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.measure.over_seeds import over_seeds
-from splitbrain.experiments.results.harms.result import whole
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.cells.run_cell import Seed
 from splitbrain.experiments.results.harms.runs import against_calm
-from splitbrain.experiments.results.harms.seed import Seed
 from splitbrain.experiments.results.overview.results import Run
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm

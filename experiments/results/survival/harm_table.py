@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.results.harms.result import Result, before_faults, without_faults
-from splitbrain.experiments.results.harms.table import HarmTable
+from splitbrain.experiments.results.harms.cells.design_cell import Result, before_faults, without_faults
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.survival.rows import FaultScenario, table_by_failure
 from splitbrain.experiments.results.survival.table import Scenario, Survival
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from splitbrain.experiments.results.harms.markdown import escaped, markdown_lines, paragraphs
-from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.harms.table.harm_table import untested_count
+from splitbrain.experiments.results.harms.table.markdown import escaped, markdown_lines, paragraphs
 from splitbrain.experiments.results.survival import words
 from splitbrain.experiments.results.survival.harm_table import harm_table
 from splitbrain.experiments.results.survival.table import Survival

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.table import HarmRow, HarmTable, cell_of, usual_cell
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable, cell_of, usual_cell
 from splitbrain.experiments.results.survival.table import Scenario, Survival
 
 

@@ -8,12 +8,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.results.harms import words
-from splitbrain.experiments.results.harms.commands import command_statements
-from splitbrain.experiments.results.harms.result import Result, at_the_start
+from splitbrain.experiments.results.harms.cells import words
+from splitbrain.experiments.results.harms.cells.commands import command_statements
+from splitbrain.experiments.results.harms.cells.design_cell import Result, at_the_start
+from splitbrain.experiments.results.harms.cells.statements import untested_statement
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.statements import untested_statement
-from splitbrain.experiments.results.harms.table import (
+from splitbrain.experiments.results.harms.table.harm_table import (
     CALM,
     HarmCell,
     HarmRow,

@@ -12,10 +12,10 @@ from typing import Any, Literal, NamedTuple, TypeAlias, get_args
 import msgspec
 
 from splitbrain.experiments.measure.over_seeds import OverSeeds
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.seed import identity
-from splitbrain.experiments.results.harms.severity import GRAVE as GRAVE_KINDS
-from splitbrain.experiments.results.harms.severity import total_severity, worst_first
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.run_cell import identity
+from splitbrain.experiments.results.harms.measure.severity import GRAVE as GRAVE_KINDS
+from splitbrain.experiments.results.harms.measure.severity import total_severity, worst_first
 from splitbrain.experiments.results.overview.results import Run
 from splitbrain.experiments.results.store.harms import Harm, Impact, exits_by_key
 from splitbrain.experiments.results.store.summary import StepRecord

@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from splitbrain.experiments.results.harms.words import length_text
+from splitbrain.experiments.results.harms.cells.words import length_text
 from splitbrain.experiments.results.overview.heads import first_leaders, head
 from splitbrain.experiments.results.store.what_ran import what_ran, what_ran_in_short
 from splitbrain.experiments.results.survival.names import as_design

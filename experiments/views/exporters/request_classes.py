@@ -6,11 +6,11 @@ from pathlib import Path
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.classes import Classes
-from splitbrain.experiments.results.harms.evidence import Column, Evidence
+from splitbrain.experiments.results.harms.evidence.classes import Classes
+from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence
 from splitbrain.experiments.results.harms.impact import impact_of
 from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.results.harms.table.series import series_in
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact

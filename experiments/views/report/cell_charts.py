@@ -9,14 +9,14 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence import Column, Evidence
-from splitbrain.experiments.results.harms.row_strips import drawn_spans
+from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence
+from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.seed import Seed
-from splitbrain.experiments.results.harms.series import series_in
-from splitbrain.experiments.results.harms.severity import GRAVE
-from splitbrain.experiments.results.harms.shares import shares_of
-from splitbrain.experiments.results.harms.table import HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.table.row_strips import drawn_spans
+from splitbrain.experiments.results.harms.table.series import series_in
+from splitbrain.experiments.results.harms.table.shares import shares_of
 from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.views.report.charts import Key, harm_keys, key_entry
 from splitbrain.experiments.views.report.harm_areas import HEIGHT, LAYERS, Areas, areas_of

@@ -18,7 +18,7 @@ from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
-from splitbrain.experiments.results.harms.table import HarmTable, untested_count
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable, untested_count
 from splitbrain.experiments.results.overview.broken import untested_in
 from splitbrain.experiments.results.overview.leader_groups import leader_lines
 from splitbrain.experiments.results.overview.results import Overview

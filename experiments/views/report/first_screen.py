@@ -4,10 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
-from splitbrain.experiments.results.harms.answer import has_requests, without_users
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import HarmTable
+from splitbrain.experiments.results.harms.table.answer import has_requests, without_users
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.metric_lines import metric_rows
 from splitbrain.experiments.results.overview.results import Overview, overview

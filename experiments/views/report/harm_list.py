@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator, Sequence
 
-from splitbrain.experiments.results.harms.cause_words import outage_text
-from splitbrain.experiments.results.harms.result import Result
+from splitbrain.experiments.results.harms.cells.cause_words import outage_text
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.statements import Statement, statements_of
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.seed import Seed
-from splitbrain.experiments.results.harms.statements import Statement, statements_of
-from splitbrain.experiments.results.harms.table import CHECKS
+from splitbrain.experiments.results.harms.table.harm_table import CHECKS
 from splitbrain.experiments.results.store.harms import Impact, SpanMs
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import table

@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Sequence
 
-from splitbrain.experiments.results.harms.layout import Footnotes
-from splitbrain.experiments.results.harms.severity import GRAVE
-from splitbrain.experiments.results.harms.table import NO_HARM, HarmCell, HarmRow, HarmTable
-from splitbrain.experiments.results.harms.words import range_text
+from splitbrain.experiments.results.harms.cells.words import range_text
+from splitbrain.experiments.results.harms.measure.severity import GRAVE
+from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.table.layout import Footnotes
 from splitbrain.experiments.results.overview.heads import first_leaders
 from splitbrain.experiments.views.report import words
 from splitbrain.experiments.views.report.cell_charts import CellCharts

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.define.scenario import title_at
-from splitbrain.experiments.results.harms.result import Result, without_faults
+from splitbrain.experiments.results.harms.cells.design_cell import Result, without_faults
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table import CALM, HarmCell
+from splitbrain.experiments.results.harms.table.harm_table import CALM, HarmCell
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.results.store.errors import DamagedRun

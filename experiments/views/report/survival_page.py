@@ -12,7 +12,7 @@ from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.define.plan.scenarios import design_of, has_fault_variants, scenario_of
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table import HarmTable
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival import words
 from splitbrain.experiments.results.survival.builder import survival_of

@@ -17,7 +17,7 @@ if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, 
 
     from splitbrain.experiments.compare.comparison import Comparison
     from splitbrain.experiments.compare.design_screen import DesignScreen
-    from splitbrain.experiments.results.harms.table import HarmRow, HarmTable
+    from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable
 
 _Rows: TypeAlias = dict[str, tuple[str, ...]]  # by title, the text of each design
 
@@ -50,13 +50,13 @@ class Ending:
             return self._screen.table_lines(width)
         from rich.text import Text
 
-        from splitbrain.experiments.results.harms.layout import wrapped
+        from splitbrain.experiments.results.harms.table.layout import wrapped
 
         return [Text(line, "bold") for text in self._sentences() for line in wrapped(text, width)]
 
     def markdown(self) -> list[str]:
         """The same in Markdown. It begins with an empty line."""
-        from splitbrain.experiments.results.harms.markdown import paragraphs
+        from splitbrain.experiments.results.harms.table.markdown import paragraphs
 
         return list(self._screen.table_markdown() if self._screen else paragraphs(self._sentences()))
 
@@ -140,6 +140,6 @@ def _texts_of(rows: "Sequence[HarmRow]") -> _Rows:
 
 
 def _rows_of(texts: _Rows) -> "tuple[HarmRow, ...]":
-    from splitbrain.experiments.results.harms.table import plain_row
+    from splitbrain.experiments.results.harms.table.harm_table import plain_row
 
     return tuple(plain_row(title, of_designs) for title, of_designs in texts.items())

@@ -6,13 +6,13 @@ from typing import NamedTuple, Self
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.results.harms import answer, layout
-from splitbrain.experiments.results.harms.lines import fitted_lines
+from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.statements import Statement
-from splitbrain.experiments.results.harms.table import HarmCell, HarmRow, HarmTable
-from splitbrain.experiments.results.harms.words import some
+from splitbrain.experiments.results.harms.table import answer, layout
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.table.lines import fitted_lines
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.cell import Row as MetricRow
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.results.overview.heads import first_leaders, head

@@ -22,8 +22,8 @@ from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, stalen
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.measure.recording.fault_details import plain_detail
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.harms.table.harm_table import untested_count
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.judge import Judged
 from splitbrain.experiments.results.judge.claims import JudgedClaim
 from splitbrain.experiments.results.judge.models import rows_of

@@ -11,7 +11,7 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat
-from splitbrain.experiments.results.harms.table import untested_count
+from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.fitting import COLUMNS, LINES, Lines, height, print_lines
 from splitbrain.experiments.results.overview.metric_lines import metric_rows, usual_rows

@@ -9,10 +9,10 @@ from rich.text import Text
 from splitbrain.experiments.define.plan.repeatable import why_no_changes
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
-from splitbrain.experiments.results.harms.layout import table_lines, wrapped
-from splitbrain.experiments.results.harms.lines import fitted_lines
-from splitbrain.experiments.results.harms.table import HarmTable, untested_count
-from splitbrain.experiments.results.harms.words import some
+from splitbrain.experiments.results.harms.cells.words import some
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable, untested_count
+from splitbrain.experiments.results.harms.table.layout import table_lines, wrapped
+from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import Broken, all_broken
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations, result_word

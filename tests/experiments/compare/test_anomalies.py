@@ -12,7 +12,7 @@ from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.results.harms.items import ITEMS
+from splitbrain.experiments.results.harms.losses.items import ITEMS
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.store.harms import VERSION, Harm, Impact, LateTime
 from splitbrain.experiments.results.store.summary import LostClient

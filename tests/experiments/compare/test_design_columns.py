@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.design_values import outage_value
 from splitbrain.experiments.compare.shown_columns import shown_columns
 from splitbrain.experiments.compare.tables import _row_of_metric
 from splitbrain.experiments.compare.whole_runs import whole_runs
-from splitbrain.experiments.results.harms.result import at_the_end, periods_of, whole
+from splitbrain.experiments.results.harms.cells.design_cell import at_the_end, periods_of, whole
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.results.store.summary import Effects, StepRecord
 

@@ -8,7 +8,7 @@ from splitbrain.experiments.results.harms.blocks.builder import blocks_of
 from splitbrain.experiments.results.harms.blocks.lines import block_lines
 from splitbrain.experiments.results.harms.blocks.markdown import block_markdown
 from splitbrain.experiments.results.harms.blocks.worst_places import worst_place_block
-from splitbrain.experiments.results.harms.result import whole
+from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.store.harms import (
     DELIVERY,
     AsUsual,

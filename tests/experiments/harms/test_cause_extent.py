@@ -4,8 +4,8 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import harm, run
 
-from splitbrain.experiments.results.harms.result import Result, in_row, whole
-from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.harms.cells.design_cell import Result, in_row, whole
+from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.store.harms import Cause, Outage
 
 NO_LEADER = Cause(kind="no_leader")

@@ -4,10 +4,10 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import EVERYONE, failover, grave, harm, run, users
 
-from splitbrain.experiments.results.harms.result import Result, before_faults, in_row, whole
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.statements import statements_of
-from splitbrain.experiments.results.harms.table import usual_cell
+from splitbrain.experiments.results.harms.cells.design_cell import Result, before_faults, in_row, whole
+from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.table.harm_table import usual_cell
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.harms import DELIVERY, Exit, Ongoing, Reply
 from splitbrain.experiments.results.store.timeline import UserGroup
 

@@ -10,11 +10,11 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns, command_outcomes
 from splitbrain.experiments.results.harms.blocks.builder import block_of
-from splitbrain.experiments.results.harms.commands import command_statements
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.seed import Seed
-from splitbrain.experiments.results.harms.statements import Statement
-from splitbrain.experiments.results.harms.table import NO_HARM, HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.cells.commands import command_statements
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects, StepRecord, Summary

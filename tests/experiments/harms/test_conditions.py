@@ -8,8 +8,8 @@ from support.growth import grown, lines_run
 
 import splitbrain
 from splitbrain.experiments.measure.metrics.downtime import table_of
-from splitbrain.experiments.results.harms.causes import causes_of
-from splitbrain.experiments.results.harms.conditions import Condition
+from splitbrain.experiments.results.harms.causes.conditions import Condition
+from splitbrain.experiments.results.harms.causes.request_causes import causes_of
 
 nodes = st.frozensets(st.integers(0, 7))
 few_nodes = st.frozensets(st.integers(0, 7), max_size=2)

@@ -3,8 +3,8 @@
 import splitbrain
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RangeChanged
-from splitbrain.experiments.results.harms.conditions import Condition
-from splitbrain.experiments.results.harms.leaders import Leaders, changes_of
+from splitbrain.experiments.results.harms.causes.conditions import Condition
+from splitbrain.experiments.results.harms.causes.leaders import Leaders, changes_of
 
 
 def test_following_each_change_gives_the_leaders_that_one_look_at_all_groups_gives(tmp_path):

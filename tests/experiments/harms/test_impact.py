@@ -12,12 +12,12 @@ from support.stores import made_harms
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.harms.classes import classify
-from splitbrain.experiments.results.harms.evidence import Evidence, Facts, RequestRows
+from splitbrain.experiments.results.harms.cells.phrases import harm_text
+from splitbrain.experiments.results.harms.evidence.classes import classify
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestRows
 from splitbrain.experiments.results.harms.impact import calm_of, impact_of
-from splitbrain.experiments.results.harms.phrases import harm_text
 from splitbrain.experiments.results.harms.runs import with_harms
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup

@@ -15,10 +15,10 @@ from splitbrain.actors.history import CallBegan
 from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.users.requests import merged
-from splitbrain.experiments.results.harms import evidence_file
-from splitbrain.experiments.results.harms.deliveries import NEVER_DELIVERED, deliveries_in
-from splitbrain.experiments.results.harms.losses import checks_losses, losses_of
-from splitbrain.experiments.results.harms.promotions import lost_in_promotions
+from splitbrain.experiments.results.harms.evidence import file as evidence_file
+from splitbrain.experiments.results.harms.evidence.deliveries import NEVER_DELIVERED, deliveries_in
+from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
+from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
 from splitbrain.experiments.results.harms.runs import with_harms
 from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.store.harms import DELIVERY
@@ -228,7 +228,7 @@ def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_releas
         return {harm.item for harm in run.summary.impact.harms if harm.kind == "lost"}
 
     with monkeypatch.context() as earlier:
-        earlier.setattr("splitbrain.experiments.results.harms.losses._lost_records", lambda _: [])
+        earlier.setattr("splitbrain.experiments.results.harms.losses.lost_writes._lost_records", lambda _: [])
         earlier.setattr("splitbrain.experiments.results.harms.impact.VERSION", 3)
         earlier.setattr(evidence_file, "VERSION", 4)
         run = stored(tmp_path, TWO_LOSSES)

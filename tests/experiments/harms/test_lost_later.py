@@ -5,8 +5,8 @@ from support.stores.made_harms import grave, run
 
 from splitbrain.experiments.results.harms.blocks.cell import Cell
 from splitbrain.experiments.results.harms.blocks.cluster import lost_later_groups
-from splitbrain.experiments.results.harms.grave_phrases import lost_later_text
-from splitbrain.experiments.results.harms.result import Result, in_row
+from splitbrain.experiments.results.harms.cells.design_cell import Result, in_row
+from splitbrain.experiments.results.harms.cells.grave_phrases import lost_later_text
 from splitbrain.experiments.results.store.harms import NO_ROW, RowCount
 
 

@@ -8,9 +8,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
-from splitbrain.experiments.results.harms.evidence import RequestRows
-from splitbrain.experiments.results.harms.request_lag import _lag_during
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.evidence.gather import RequestRows
+from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.lag import WAKE_UPS, lag_of
 
 BUSY = stalls(3_100, 16, count=80, every_ms=22)

@@ -9,10 +9,10 @@ from support.command import splitbrain
 from support.requirements import skip_without
 from support.stores.made_harms import harm, result, run, table, users
 
-from splitbrain.experiments.results.harms.cause_words import exits_note
-from splitbrain.experiments.results.harms.replies import nothing_found
-from splitbrain.experiments.results.harms.result import whole
-from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.harms.cells.cause_words import exits_note
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.evidence.replies import nothing_found
 from splitbrain.experiments.results.store.harms import Cause, Exit, FirstReply, Reply
 
 virtual = skip_without("virtual-servers")

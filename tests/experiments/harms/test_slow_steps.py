@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.metrics.downtime import table_of
 from splitbrain.experiments.measure.recording import record
 from splitbrain.experiments.measure.recording.leadership import Belief, deposals
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence import evidence_of_requests
+from splitbrain.experiments.results.harms.evidence.gather import evidence_of_requests
 
 
 def recording_of(*steps, slow):

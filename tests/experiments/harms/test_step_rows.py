@@ -3,8 +3,8 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 
 FILE = {"name": "steps", "system": "dynamo", "cluster": {"nodes": 5}, "workload": {"register": {"rate": "10/s"}}}
 

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.results.harms.stretches import HarmTally, MarkedRows, evidence_of_more, stretches
+from splitbrain.experiments.results.harms.search.stretches import HarmTally, MarkedRows, evidence_of_more, stretches
 
 STEP_NS = 20_000_000
 

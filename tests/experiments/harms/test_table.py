@@ -7,11 +7,11 @@ from msgspec.structs import replace
 from support.laws.harm_counts import printed_count
 from support.stores.made_harms import REGIONS, failover, grave, harm, result, run, table, users
 
-from splitbrain.experiments.results.harms.layout import table_lines
-from splitbrain.experiments.results.harms.lines import fitted_lines
-from splitbrain.experiments.results.harms.phrases import failed_text
-from splitbrain.experiments.results.harms.result import whole
-from splitbrain.experiments.results.harms.statements import statements_of
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.cells.phrases import failed_text
+from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.table.layout import table_lines
+from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.store.harms import DELIVERY, AsUsual, StepRow
 from splitbrain.experiments.results.store.timeline import UserGroup
 

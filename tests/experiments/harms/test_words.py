@@ -3,10 +3,10 @@ from itertools import combinations
 import pytest
 from support.stores.made_harms import EVERYONE, failover, grave, harm, result, users
 
-from splitbrain.experiments.results.harms.cause_words import outage_text
-from splitbrain.experiments.results.harms.phrases import harm_text
-from splitbrain.experiments.results.harms.statements import statements_of
-from splitbrain.experiments.results.harms.words import whom
+from splitbrain.experiments.results.harms.cells.cause_words import outage_text
+from splitbrain.experiments.results.harms.cells.phrases import harm_text
+from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.cells.words import whom
 
 PAUSES = tuple((at_ms, at_ms + 3_000) for at_ms in (10_000, 20_000, 30_000))
 CLOSED = {"usual_throughput_ops_s": 232.0}

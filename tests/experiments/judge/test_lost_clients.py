@@ -11,7 +11,7 @@ from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.measure.recording.recording import FinalRecord
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.judge import judge_group, judge_run
 from splitbrain.experiments.results.judge.claims import judge_claims
 from splitbrain.experiments.results.judge.lost_clients import lost_clients

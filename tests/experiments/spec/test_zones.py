@@ -13,7 +13,7 @@ from splitbrain.cluster.models.latency import load_profile, zones_among
 from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.define.spec.latency import latency
 from splitbrain.experiments.define.spec.problem import InvalidFile
-from splitbrain.experiments.results.harms.user_names import short_regions
+from splitbrain.experiments.results.harms.cells.user_names import short_regions
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of
 

@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.machine_lag import Pair, is_due_to_lag
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.results.harms.lag_words import lag_line
+from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.overview.formatting import format_metric
 from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.store.harms import Impact, LateTime

@@ -7,7 +7,7 @@ from support.histories.long import lengthened
 from support.histories.made import MS
 
 from splitbrain.experiments.measure.metrics.downtime import table_of
-from splitbrain.experiments.results.harms.user_names import users_text
+from splitbrain.experiments.results.harms.cells.user_names import users_text
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 TIMES_MS = range(0, 20_000, 50)

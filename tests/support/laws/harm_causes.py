@@ -3,7 +3,7 @@
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.state.ring import partition_of
-from splitbrain.experiments.results.harms.states import states_of
+from splitbrain.experiments.results.harms.causes.states import states_of
 from splitbrain.experiments.results.store.recorded import recording_of
 
 UNANSWERED = """

@@ -7,9 +7,9 @@ import pytest
 from support.laws.harm_counts import answers_within, is_of_deliveries
 from support.laws.harm_truth import TIME, judged_requests, named_users, time_ms
 
-from splitbrain.experiments.results.harms.marks import FINE, marks_of
-from splitbrain.experiments.results.harms.series import series_of
-from splitbrain.experiments.results.harms.statements import topic_text
+from splitbrain.experiments.results.harms.cells.statements import topic_text
+from splitbrain.experiments.results.harms.table.marks import FINE, marks_of
+from splitbrain.experiments.results.harms.table.series import series_of
 
 LONGEST_PHRASE = 200  # characters
 WINDOW_MS = 2_000

@@ -22,7 +22,7 @@ from support.laws.harm_losses import gone, lost, unproven
 from support.laws.harm_truth import untrue
 from support.laws.stored_files import against, ran
 
-from splitbrain.experiments.results.harms.phrases import harm_text
+from splitbrain.experiments.results.harms.cells.phrases import harm_text
 
 LEAST_LOST_S, LEAST_COUNT = 1, 30  # of a harm that must be found again in another history
 ALIKE, APART = 1.5, 2.5  # factors

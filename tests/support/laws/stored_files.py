@@ -10,7 +10,7 @@ from support.laws.history_sql import History
 import splitbrain
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.harms.runs import against_calm
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.results.survival.harm_table import harm_table

@@ -3,7 +3,7 @@
 from itertools import count, product
 from types import SimpleNamespace
 
-from splitbrain.experiments.results.harms.result import whole, without_faults
+from splitbrain.experiments.results.harms.cells.design_cell import whole, without_faults
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact, Outage
 from splitbrain.experiments.results.store.timeline import UserGroup

@@ -8,8 +8,8 @@ from splitbrain.experiments.results.harms.blocks import by_users
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Entry, Group, Remark, single_column
 from splitbrain.experiments.results.harms.blocks.by_users import Clauses
 from splitbrain.experiments.results.harms.blocks.cell import AS_USUAL, Cell
-from splitbrain.experiments.results.harms.stated import is_about_throughput, is_stated_as_count, stated_median_ms
-from splitbrain.experiments.results.harms.words import latency_text, rate_text
+from splitbrain.experiments.results.harms.cells.stated import is_about_throughput, is_stated_as_count, stated_median_ms
+from splitbrain.experiments.results.harms.cells.words import latency_text, rate_text
 from splitbrain.experiments.results.store.harms import DELIVERY, Harm
 from splitbrain.experiments.text.plurals import counted
 

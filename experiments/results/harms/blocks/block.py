@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import Any, Literal, NamedTuple, TypeAlias
 
-from splitbrain.experiments.results.harms.words import spaced
+from splitbrain.experiments.results.harms.cells.words import spaced
 
 Style: TypeAlias = Literal["", "best", "ok", "bad", "unsure"]
 

@@ -2,16 +2,24 @@
 
 from collections.abc import Iterator, Sequence
 
-from splitbrain.experiments.results.harms.answer import has_requests, without_users
 from splitbrain.experiments.results.harms.blocks import answers, cluster, failures, usual
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Block, Group, Remark
 from splitbrain.experiments.results.harms.blocks.cell import Cell
 from splitbrain.experiments.results.harms.blocks.commands import with_outcomes
 from splitbrain.experiments.results.harms.blocks.during import during_groups
 from splitbrain.experiments.results.harms.blocks.worst_run import worst_run_groups
-from splitbrain.experiments.results.harms.commands import OUTCOMES
-from splitbrain.experiments.results.harms.statements import Statement
-from splitbrain.experiments.results.harms.table import CALM, CHECKS, START, HarmCell, HarmRow, HarmTable, usual_impact
+from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
+from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.table.answer import has_requests, without_users
+from splitbrain.experiments.results.harms.table.harm_table import (
+    CALM,
+    CHECKS,
+    START,
+    HarmCell,
+    HarmRow,
+    HarmTable,
+    usual_impact,
+)
 from splitbrain.experiments.results.store.harms import Impact
 
 DOUBTS = ("unknown", "untested")  # the aspects of statements that must not pass for `no harm`

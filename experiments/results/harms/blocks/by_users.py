@@ -6,9 +6,9 @@ from typing import NamedTuple
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Column, Entry, Group, Remark
 from splitbrain.experiments.results.harms.blocks.cell import Cell
 from splitbrain.experiments.results.harms.blocks.crowds import Crowd, named_crowds
-from splitbrain.experiments.results.harms.medians import Shown, users_elsewhere
-from splitbrain.experiments.results.harms.phrases import READS, Wording
-from splitbrain.experiments.results.harms.words import FEW
+from splitbrain.experiments.results.harms.cells.medians import Shown, users_elsewhere
+from splitbrain.experiments.results.harms.cells.phrases import READS, Wording
+from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import Harm, Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
 

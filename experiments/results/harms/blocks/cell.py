@@ -4,9 +4,9 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Entry
-from splitbrain.experiments.results.harms.medians import Shown
-from splitbrain.experiments.results.harms.phrases import Wording
-from splitbrain.experiments.results.harms.result import Result
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.cells.phrases import Wording
 from splitbrain.experiments.results.store.harms import Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
 

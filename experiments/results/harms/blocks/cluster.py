@@ -14,12 +14,12 @@ from splitbrain.experiments.results.harms.blocks.block import (
     single_column,
 )
 from splitbrain.experiments.results.harms.blocks.cell import AS_USUAL, UNKNOWN, Cell
-from splitbrain.experiments.results.harms.medians import MedianOutage, Shown
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.seed import identity
-from splitbrain.experiments.results.harms.statements import lacks_leader
-from splitbrain.experiments.results.harms.table import checks_losses, counts_lost_records, hides_losses
-from splitbrain.experiments.results.harms.words import length_text
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.medians import MedianOutage, Shown
+from splitbrain.experiments.results.harms.cells.run_cell import identity
+from splitbrain.experiments.results.harms.cells.statements import lacks_leader
+from splitbrain.experiments.results.harms.cells.words import length_text
+from splitbrain.experiments.results.harms.table.harm_table import checks_losses, counts_lost_records, hides_losses
 from splitbrain.experiments.results.store.harms import Harm, Kind
 
 NOT_CHECKED = Entry("not checked", style="unsure")

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Block, Entry, Group, Remark, single_column
-from splitbrain.experiments.results.harms.commands import OUTCOMES
-from splitbrain.experiments.results.harms.table import HarmCell
+from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell
 
 NAME = "command"
 

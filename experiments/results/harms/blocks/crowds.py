@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Iterable
 from typing import TypeAlias
 
-from splitbrain.experiments.results.harms.words import is_patchwork, short_whom, simple_parts, spaced, whom
+from splitbrain.experiments.results.harms.cells.words import is_patchwork, short_whom, simple_parts, spaced, whom
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 Crowd: TypeAlias = frozenset[UserGroup]

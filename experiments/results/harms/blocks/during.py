@@ -9,8 +9,8 @@ from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.blocks.answers import slow_clauses
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Entry, Group, single_column
 from splitbrain.experiments.results.harms.blocks.cell import Cell
-from splitbrain.experiments.results.harms.seed import Seed
-from splitbrain.experiments.results.harms.words import FEW
+from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import LagRange, lag_range
 

@@ -7,10 +7,10 @@ from splitbrain.experiments.results.harms.blocks import by_users
 from splitbrain.experiments.results.harms.blocks.block import Entry, Group, Remark, count_entry, single_column
 from splitbrain.experiments.results.harms.blocks.by_users import Clauses
 from splitbrain.experiments.results.harms.blocks.cell import Cell
-from splitbrain.experiments.results.harms.phrases import deliveries_of, requests_of_clients
-from splitbrain.experiments.results.harms.stated import states_longest_burst
-from splitbrain.experiments.results.harms.statements import outage_clauses, topic_text
-from splitbrain.experiments.results.harms.words import FEW, length_text
+from splitbrain.experiments.results.harms.cells.phrases import deliveries_of, requests_of_clients
+from splitbrain.experiments.results.harms.cells.stated import states_longest_burst
+from splitbrain.experiments.results.harms.cells.statements import outage_clauses, topic_text
+from splitbrain.experiments.results.harms.cells.words import FEW, length_text
 from splitbrain.experiments.results.store.harms import Harm
 
 FAILED = "failed_requests"  # `failed` is a metric, with another meaning

@@ -10,7 +10,7 @@ from splitbrain.experiments.results.harms.blocks.arranged import Band, Row, arra
 from splitbrain.experiments.results.harms.blocks.bands import LEAST_NAME_WIDTH, MOST_NAME_WIDTH
 from splitbrain.experiments.results.harms.blocks.block import Block, Style
 from splitbrain.experiments.results.harms.blocks.widths import GAP, column_widths, folded, width_of
-from splitbrain.experiments.results.harms.layout import wrapped
+from splitbrain.experiments.results.harms.table.layout import wrapped
 from splitbrain.experiments.text.printable import printable
 
 STYLES: dict[Style, str] = {"": "", "best": "green", "ok": "green", "bad": "red", "unsure": "yellow"}

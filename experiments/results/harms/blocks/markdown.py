@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from splitbrain.experiments.results.harms.blocks.arranged import Band, arranged
 from splitbrain.experiments.results.harms.blocks.block import Block
-from splitbrain.experiments.results.harms.markdown import escaped, table_row
+from splitbrain.experiments.results.harms.table.markdown import escaped, table_row
 
 
 def block_markdown(block: Block) -> Iterator[str]:

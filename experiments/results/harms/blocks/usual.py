@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Sequence
 from splitbrain.experiments.results.harms.blocks.answers import rate_entry
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Column, Entry, Group
 from splitbrain.experiments.results.harms.blocks.crowds import named_crowds
-from splitbrain.experiments.results.harms.words import are_apart, usual_range_text, usual_users_by_name
+from splitbrain.experiments.results.harms.cells.words import are_apart, usual_range_text, usual_users_by_name
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.timeline import UserGroup
 

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from splitbrain.experiments.results.harms.blocks.block import Block, Column, Entry, Group
 from splitbrain.experiments.results.harms.blocks.builder import block_of
-from splitbrain.experiments.results.harms.table import HarmCell, HarmRow, HarmTable
-from splitbrain.experiments.results.harms.words import some
+from splitbrain.experiments.results.harms.cells.words import some
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
 
 
 def worst_place_block(rows: Sequence[HarmRow], table: HarmTable) -> Block:

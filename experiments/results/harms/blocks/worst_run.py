@@ -5,9 +5,9 @@ from collections.abc import Iterator, Sequence
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Entry, Group, Remark, single_column
 from splitbrain.experiments.results.harms.blocks.cell import Cell
 from splitbrain.experiments.results.harms.blocks.failures import length_entry
-from splitbrain.experiments.results.harms.grave_phrases import grave_text
-from splitbrain.experiments.results.harms.result import Result
-from splitbrain.experiments.results.harms.stated import worst_failures, worst_loss, worst_outage
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
+from splitbrain.experiments.results.harms.cells.stated import worst_failures, worst_loss, worst_outage
 
 
 def worst_run_groups(cells: Sequence[Cell]) -> Iterator[Group]:

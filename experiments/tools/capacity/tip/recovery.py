@@ -30,8 +30,8 @@ class WorkloadCounts(msgspec.Struct, frozen=True, array_like=True):
 
 def served(plan: Plan, recording: Recording, stretch: Window) -> dict[str, WorkloadCounts]:
     """What each workload's users saw in the window."""
-    from splitbrain.experiments.results.harms.classes import classify  # lazy: they import numpy
-    from splitbrain.experiments.results.harms.evidence import evidence_of_requests
+    from splitbrain.experiments.results.harms.evidence.classes import classify  # lazy: they import numpy
+    from splitbrain.experiments.results.harms.evidence.gather import evidence_of_requests
 
     run, span = before_final_wait(recording), Span(*stretch)
     table = table_with(run, stale={})  # a stale answer counts as served

@@ -20,7 +20,7 @@ from splitbrain.experiments.define.spec.parts import ChosenSystem, settings_with
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.setting_text import duration_text, unit_of, value_text
 from splitbrain.experiments.measure.workloads import WORKLOADS
-from splitbrain.experiments.results.harms.result import Result
+from splitbrain.experiments.results.harms.cells.design_cell import Result
 from splitbrain.experiments.results.store.harms import Cause, Outage
 
 ATTEMPTS = 3  # of a caller that retries; the first waits for a quarter of the timeout, and the second for half

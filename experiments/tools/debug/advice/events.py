@@ -6,10 +6,10 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.leadership import beliefs
-from splitbrain.experiments.results.harms import cause_words, words
-from splitbrain.experiments.results.harms.evidence import Evidence, evidence_of
-from splitbrain.experiments.results.harms.medians import Shown
-from splitbrain.experiments.results.harms.severity import GRAVE
+from splitbrain.experiments.results.harms.cells import cause_words, words
+from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, evidence_of
+from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.harms import Harm, Outage, OutageKind
 from splitbrain.experiments.results.store.recorded import recording_of

@@ -16,7 +16,7 @@ from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME, FAILOVER, FINAL_OUTAGE, OUTCOMES, SERVED, STALE
 from splitbrain.experiments.compare.outcome import Outcome, SideVerdict, verdicts_of
 from splitbrain.experiments.compare.sides import Runs
-from splitbrain.experiments.results.harms.result import Aspect, Result, before_faults, whole, without_faults
+from splitbrain.experiments.results.harms.cells.design_cell import Aspect, Result, before_faults, whole, without_faults
 from splitbrain.experiments.results.harms.runs import against_calm
 from splitbrain.experiments.results.store import Summary, open_run
 from splitbrain.experiments.results.store.harms import Impact

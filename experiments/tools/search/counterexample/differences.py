@@ -5,11 +5,11 @@ from math import sqrt
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.measure.over_seeds import bounded
-from splitbrain.experiments.results.harms.grave_phrases import grave_text
-from splitbrain.experiments.results.harms.result import at_the_end
+from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
+from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.cells.words import length_text
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.unanswered import longest_outage_of_run
-from splitbrain.experiments.results.harms.words import length_text
 from splitbrain.experiments.results.overview.formatting import format_metric
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import DOWNTIME, OUTAGE, metric_text

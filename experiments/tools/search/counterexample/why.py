@@ -15,10 +15,10 @@ import msgspec
 
 from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.define.plan import Plan, Step
-from splitbrain.experiments.results.harms.matching import matched_rows, steps_by_key
+from splitbrain.experiments.results.harms.cells.matching import matched_rows, steps_by_key
+from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.step_titles import titles_of
-from splitbrain.experiments.results.harms.words import some
+from splitbrain.experiments.results.harms.table.step_titles import titles_of
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.tools.search.counterexample.differences import REPORTED_METRICS as REPORTED_METRICS
 from splitbrain.experiments.tools.search.counterexample.differences import Difference, differences, failures

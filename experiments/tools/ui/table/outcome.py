@@ -14,10 +14,10 @@ from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.short_names import short_names
-from splitbrain.experiments.results.harms import answer
 from splitbrain.experiments.results.harms.runs import Run, against_calm
-from splitbrain.experiments.results.harms.schedule_table import table_by_fault
-from splitbrain.experiments.results.harms.table import NO_HARM, HarmTable, untested_count
+from splitbrain.experiments.results.harms.table import answer
+from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmTable, untested_count
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.results.survival.fault_variants import shown_survival

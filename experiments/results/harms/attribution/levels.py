@@ -1,0 +1,122 @@
+"""Measures how badly users fared before a step, so that only what is worse counts against it."""
+
+from collections.abc import Sequence
+from math import sqrt
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.gather import Evidence
+from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
+from splitbrain.experiments.results.harms.search.criteria import Marked
+from splitbrain.experiments.results.harms.search.fragment import Fragment
+from splitbrain.experiments.results.harms.search.shortfalls import LEAST_ANSWERS, windows
+from splitbrain.experiments.results.harms.search.significance import BEYOND_CHANCE, RAREST
+from splitbrain.experiments.results.harms.search.stretches import (
+    GAP_NS,
+    MarkedRows,
+    evidence_of_more,
+    is_gap_by_chance,
+    stretches,
+)
+from splitbrain.experiments.results.harms.search.throughput import Throughput
+
+WORSE = 1.25  # the factor by which a share or a latency must grow, or a throughput fall
+UPPER_QUARTILE = 75
+DEVIATIONS = 2.5  # a count that is off by so many standard deviations is no chance
+ENOUGH = 10  # so many harmed requests show the level of a harm
+LEAST_NS = 2_000_000_000  # with fewer, the level is measured over at least this time
+
+
+class EarlierLevel:
+    """The level of harm that a fragment's users had under some earlier fragments.
+
+    `marked` has the run's requests that meet the criterion of `fragment`.
+    """
+
+    def __init__(self, run: Evidence, marked: Marked, fragment: Fragment, earlier: Sequence[Fragment]) -> None:
+        self._requests = run.rows
+        self._marked = marked
+        self._fragment = fragment
+        self._is_closed_loop = run.facts.is_closed(fragment.users)
+        self._time_before = self._settled_time(earlier)
+        self._rows_before = run.rows.of(fragment.users, self._time_before)
+
+    def was_over_in(self, gaps: Sequence[Span]) -> bool:
+        """Whether the earlier harm was over in some gaps, which have no harmed request.
+
+        A harm that hits only a share of the requests leaves short gaps by chance. It was over only if more requests
+        fared well in the gaps than chance explains at its level.
+        """
+        unharmed = sum(self._marked.tally(self._requests.of(self._fragment.users, gap)).judged for gap in gaps)
+        return not is_gap_by_chance(self._marked.tally(self._rows_before), int(unharmed))
+
+    def worse_times(self, throughput: Throughput) -> list[Span]:
+        """When the fragment harms clearly more requests, makes them clearly slower, or leaves clearly fewer answers."""
+        times = self._times_with_more(self._marked)
+        if self._fragment.slot == "slow":
+            times += self._times_with_more(self._slower())
+        if self._is_closed_loop and self._fragment.slot != "stale":
+            times += self._times_with_fewer_answers(throughput)
+        # Any harm has brief peaks. Only one that follows the step says something about it.
+        first_second_ns = self._fragment.span.begin_ns + GAP_NS
+        return [span for span in union(times) if length_ns([span]) >= GAP_NS or span.begin_ns < first_second_ns]
+
+    def _settled_time(self, earlier: Sequence[Fragment]) -> Span:
+        """The time over which the level is measured.
+
+        It is the later half of the earlier harm if that has enough requests, since a harm may begin with a failover.
+        """
+        partial = [other for other in earlier if not other.is_total] or earlier
+        begin_ns = min(other.span.begin_ns for other in partial)
+        end_ns = min(self._fragment.span.begin_ns, max(other.span.end_ns for other in partial))
+        for span in (Span((begin_ns + end_ns) // 2, end_ns), Span(begin_ns, end_ns)):
+            if self._marked.tally(self._requests.of(self._fragment.users, span)).harmed >= ENOUGH:
+                return span
+        return Span(min(begin_ns, end_ns - LEAST_NS), end_ns)
+
+    def _slower(self) -> Marked:
+        """The answers that took clearly longer than most slow ones did before."""
+        slow, waits_ns = self._marked.harmed, self._requests.waits_ns
+        slow_before = self._rows_before[slow[self._rows_before] > 0]
+        limit_ns = WORSE * np.percentile(waits_ns[slow_before], UPPER_QUARTILE)
+        return Marked(np.where(waits_ns > limit_ns, slow, 0), self._marked.judged)
+
+    def _times_with_fewer_answers(self, throughput: Throughput) -> list[Span]:
+        """When a closed loop's throughput is clearly lower than before."""
+        users = self._fragment.users
+        before_ops_s = throughput.ops_s(users, [self._time_before])
+        before_s = length_ns([self._time_before]) / 1e9
+        if not before_ops_s:
+            return []
+
+        def is_lower(span: Span) -> bool:
+            return WORSE * throughput.ops_s(users, [span]) < before_ops_s
+
+        def is_beyond_chance(span: Span) -> bool:
+            """By a test of two Poisson rates: at one rate, each answer is in either time by that time's length."""
+            span_s = length_ns([span]) / 1e9
+            answers_before = before_ops_s * before_s
+            all_answers = answers_before + throughput.ops_s(users, [span]) * span_s
+            share_before = before_s / (before_s + span_s)
+            deviation = sqrt(all_answers * share_before * (1 - share_before))
+            return answers_before - share_before * all_answers >= DEVIATIONS * deviation
+
+        window_ns = max(GAP_NS, LEAST_ANSWERS * 1e9 / before_ops_s)
+        lower_times = union(window for window in windows(self._fragment.span, window_ns) if is_lower(window))
+        return [span for span in lower_times if is_beyond_chance(span)]
+
+    def _times_with_more(self, marked: Marked) -> list[Span]:
+        """When a clearly larger share of the requests is marked than before."""
+        level = marked.tally(self._rows_before)
+        span = self._fragment.span
+        due = self._requests.of(self._fragment.users, span)
+        expected = np.full(len(due), np.clip(level.share, RAREST, 1 - RAREST))
+        series = MarkedRows(self._requests.due_ns[due], marked.harmed[due], marked.judged[due], expected)
+        edges_ns = [span.begin_ns, *series.due_ns[1:].tolist(), span.end_ns]
+        times = []
+        for _, first, stop in stretches(series, BEYOND_CHANCE):
+            seen = marked.tally(due[first:stop])
+            if seen.share >= WORSE * level.share and evidence_of_more(seen, level) >= BEYOND_CHANCE:
+                times.append(Span(edges_ns[first], edges_ns[stop]))
+        return times

@@ -1,0 +1,141 @@
+"""Which nodes were down, starting, stalled or cut off from each other, at each time of a run."""
+
+from collections.abc import Iterable, Iterator
+from itertools import groupby
+from operator import itemgetter
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.events import ProcessExited, ProcessRestarted
+from splitbrain.actors.settings import SECOND
+from splitbrain.chaos.schedule import every_step, fault_of
+from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
+from splitbrain.cluster.models.distributions import median_ns
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.measure.recording.span import Span
+
+Nodes: TypeAlias = frozenset[NodeId]
+Cut: TypeAlias = tuple[Nodes, Nodes]  # no node of the one gets an answer from a node of the other
+
+STALL_NS = SECOND  # a link or a disk that takes less is only slow
+_DOWN = (NodeStopped, NodePaused, ProcessExited)
+_UP = (NodeStarted, NodeResumed, ProcessRestarted)
+
+
+class Condition(NamedTuple):
+    """What keeps nodes from answering."""
+
+    down: Nodes = frozenset()  # stopped or paused
+    stalled: Nodes = frozenset()  # their disks finish no write
+    cuts: frozenset[Cut] = frozenset()
+    starting: Nodes = frozenset()  # they take no clients yet, but may answer their peers
+
+    @property
+    def silent(self) -> Nodes:
+        return self.down | self.stalled
+
+    def are_apart(self, node: NodeId, other: NodeId) -> bool:
+        """Whether a cut lies between two nodes."""
+        if node == other:
+            return False
+        return any((node in left and other in right) or (node in right and other in left) for left, right in self.cuts)
+
+    def reached_by(self, node: NodeId, servers: Iterable[NodeId]) -> Nodes:
+        """Those of some servers from which a node can get an answer."""
+        beyond_cuts = []
+        for left, right in self.cuts:
+            if node in left:
+                beyond_cuts.append(right)
+            if node in right:
+                beyond_cuts.append(left)
+        answering = frozenset(servers) - self.silent
+        return answering.difference(*beyond_cuts) | (answering & {node})  # no cut keeps a node from itself
+
+    def connected_to(self, entries: Nodes, servers: Iterable[NodeId]) -> Nodes:
+        """The entries, and those of some servers that they reach, directly or through others of them."""
+        reached = newly_reached = entries
+        unreached = set(servers)
+        while newly_reached:
+            unreached -= newly_reached
+            newly_reached = frozenset().union(*(self.reached_by(node, unreached) for node in newly_reached))
+            reached |= newly_reached
+        return reached
+
+    def includes(self, other: "Condition") -> bool:
+        """Whether all that is silent or cut in another condition is so in this one too."""
+        return self.silent >= other.silent and self.cuts >= other.cuts
+
+
+def conditions(plan: Plan, run: Recording) -> list[tuple[int, Condition]]:
+    """Each condition with the time from which it held, in order. The first begins at 0."""
+    by_time = {0: Condition()}
+    down: set[NodeId] = set()
+    active: list[Condition] = []
+    for at_ns, simultaneous in groupby(_changes(plan, run), key=itemgetter(0)):
+        for _, subject, begins in simultaneous:
+            if isinstance(subject, Condition):
+                if begins:
+                    active.append(subject)
+                else:
+                    active.remove(subject)
+            elif begins:
+                down.add(subject)
+            else:
+                down.discard(subject)
+        stalled = frozenset(node for condition in active for node in condition.stalled)
+        cuts = frozenset(cut for condition in active for cut in condition.cuts)
+        starting = frozenset(node for condition in active for node in condition.starting)
+        by_time[max(0, at_ns)] = Condition(frozenset(down), stalled, cuts, starting)
+    # Of equal conditions that follow each other, only the first is kept.
+    return [next(equal) for _, equal in groupby(by_time.items(), key=itemgetter(1))]
+
+
+def _changes(plan: Plan, run: Recording) -> list[tuple[int, NodeId | Condition, bool]]:
+    """In order: a time in ns, a node that is down or a condition that a fault sets, and whether that begins or ends."""
+    changes: list[tuple[int, NodeId | Condition, bool]] = [
+        (observed.time_ns, observed.node, isinstance(observed.event, _DOWN))
+        for observed in of_kinds(run.events, *_DOWN, *_UP)
+    ]
+    for span, condition in _of_faults(plan, run):
+        changes += [(span.begin_ns, condition, True), (span.end_ns, condition, False)]
+    return sorted(changes, key=itemgetter(0))
+
+
+def _of_faults(plan: Plan, run: Recording) -> Iterator[tuple[Span, Condition]]:
+    """Each cut, start of a server and stall of a disk, with its time."""
+    if not run.faults and not any(of_kinds(run.events, *_DOWN)):
+        return
+    from splitbrain.experiments.results.harms.causes.links import cuts_of  # lazy: a calm run needs neither
+    from splitbrain.experiments.results.harms.causes.starts import starts_of
+
+    for span, cut in cuts_of(plan, run):
+        yield span, Condition(cuts=frozenset({cut}))
+    for server, span in starts_of(plan, run):
+        yield span, Condition(starting=frozenset({server}))
+    for fault in run.faults:
+        span = Span(fault.injected_ns, max(fault.injected_ns, run.fault_end_ns(fault)))
+        if fault.fault in ("disk_full", "read_only"):
+            yield span, Condition(stalled=frozenset(fault.nodes))
+        elif fault.fault == "slow_fsync":
+            sync_ns = _sync_ns(plan, fault)
+            if sync_ns < STALL_NS:
+                continue
+            stalled = frozenset(node for node in fault.nodes if sync_ns >= _patience_ns(run, node, span))
+            # A heal does not shorten the sync that is under way.
+            yield Span(span.begin_ns, max(span.end_ns, span.begin_ns + sync_ns)), Condition(stalled=stalled)
+
+
+def _sync_ns(plan: Plan, fault: FaultRecord) -> int:
+    """How long a `slow_fsync` delays a sync; the least, if it may be one of several steps."""
+    steps = (step for step in every_step(plan.chaos) if (step.fault, step.label) == (fault.fault, fault.step))
+    return min((median_ns(getattr(fault_of(step), "time_ns", 0)) for step in steps), default=0)
+
+
+def _patience_ns(run: Recording, node: NodeId, fault: Span) -> int:
+    """From which length a sync is a stall: when it outlasts its fault, or every timeout of its service."""
+    fault_ns = fault.end_ns - fault.begin_ns
+    known = run.known_of.get(run.topology.service_of(node))
+    if known and known.longest_timeout_ns:
+        return min(fault_ns, known.longest_timeout_ns)
+    return fault_ns

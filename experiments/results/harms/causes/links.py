@@ -1,0 +1,141 @@
+"""When links were silent, and when they only lost some messages, by what the faults did to them."""
+
+from collections.abc import Iterable, Iterator
+from itertools import combinations, groupby, product
+from typing import NamedTuple
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.settings import MS
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.link_fault import LinkFault
+from splitbrain.chaos.schedule import every_step, fault_of
+from splitbrain.cluster.models.latency import Profile
+from splitbrain.cluster.models.link_rule import LinkRule, LinkTrouble, troubles_of
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.causes.conditions import STALL_NS, Cut, Nodes
+
+SILENT_LOSS = 0.95  # a link that loses this share of its messages counts as cut
+LEAST_FLAP_NS = 200 * MS  # a link that flaps faster only loses half of its messages
+
+
+class LossyLinks(NamedTuple):
+    """Links that lose some of their messages."""
+
+    span: Span
+    sources: Nodes
+    targets: Nodes
+    share: float
+
+
+def cuts_of(plan: Plan, run: Recording) -> Iterator[tuple[Span, Cut]]:
+    """The links that delivered hardly any message in time."""
+    for span, trouble in _troubles(plan, run):
+        cut = _ends(trouble, run.topology)
+        sources, targets = cut
+        if not sources or not targets:
+            continue
+        if trouble.loss >= SILENT_LOSS:
+            yield span, cut
+        elif trouble.flap_ns >= LEAST_FLAP_NS:
+            yield from ((down, cut) for down in _down_periods(span, trouble.flap_ns))
+        elif trouble.delay_ns >= STALL_NS:
+            yield from _cuts_by_delay(plan, run, span, trouble)
+
+
+def lossy_links(plan: Plan, run: Recording) -> Iterator[LossyLinks]:
+    for span, trouble in _troubles(plan, run):
+        share = 0.5 if 0 < trouble.flap_ns < LEAST_FLAP_NS else trouble.loss
+        if 0 < share < SILENT_LOSS:
+            yield LossyLinks(span, *_ends(trouble, run.topology), share)
+
+
+def _ends(trouble: LinkTrouble, topology: Topology) -> Cut:
+    """The sources and the targets of the troubled links, without the clients if faults spare them."""
+    spared = topology.clients if topology.spares_clients else ()
+    return frozenset(trouble.sources).difference(spared), frozenset(trouble.targets).difference(spared)
+
+
+def _down_periods(span: Span, flap_ns: int) -> Iterator[Span]:
+    """A flapping link is down in every second period, counted from the start of the run."""
+    for begin_ns in range(span.begin_ns - span.begin_ns % flap_ns, span.end_ns, flap_ns):
+        if (begin_ns // flap_ns) % 2 == 1:
+            yield Span(max(span.begin_ns, begin_ns), min(span.end_ns, begin_ns + flap_ns))
+
+
+def _cuts_by_delay(plan: Plan, run: Recording, span: Span, trouble: LinkTrouble) -> Iterator[tuple[Span, Cut]]:
+    """A delay silences a link if it outlasts its fault, or the timeouts at both ends."""
+    timeouts_ns = _timeouts_ns(plan, run)
+    latency = plan.cluster.latency
+    may_overtake = isinstance(latency, Profile) and bool(latency.distribution or latency.one_way)
+    queued_ns = 0 if may_overtake else trouble.queued_ns
+    all_sources, all_targets = _ends(trouble, run.topology)
+    pairs = product(_by_timeout(all_sources, timeouts_ns), _by_timeout(all_targets, timeouts_ns))
+    for (source_timeout_ns, sources), (target_timeout_ns, targets) in pairs:
+        timeout_ns = max(source_timeout_ns, target_timeout_ns) or run.end_ns
+        patience_ns = min(span.end_ns - span.begin_ns, timeout_ns)
+        if trouble.delay_ns >= patience_ns:
+            # After the heal, new messages still wait behind the delayed ones.
+            yield Span(span.begin_ns, span.end_ns + max(0, queued_ns - patience_ns)), (sources, targets)
+
+
+def _by_timeout(nodes: Nodes, timeouts_ns: list[int]) -> list[tuple[int, Nodes]]:
+    """Some nodes in sets of neighbours that have the same timeout, each after that timeout in ns."""
+    neighbours = groupby(sorted(nodes), key=lambda node: timeouts_ns[node])
+    return [(timeout_ns, frozenset(alike)) for timeout_ns, alike in neighbours]
+
+
+def _timeouts_ns(plan: Plan, run: Recording) -> list[int]:
+    """How long each node may wait for another; 0 if that is not known."""
+    timeouts_ns = []
+    for part in plan.parts:
+        known = run.known_of.get(part.name)
+        timeout_ns = known.longest_timeout_ns if known else 0
+        if known and known.quorums:  # its longer times are those of background work
+            timeout_ns = part.system.settings.get("timeout_ns") or timeout_ns
+        timeouts_ns += [timeout_ns] * part.servers
+    client_timeout_ns = max((workload.timeout_ns for workload in workloads_of(plan)), default=0)
+    return timeouts_ns + [client_timeout_ns] * len(run.topology.clients)
+
+
+def _troubles(plan: Plan, run: Recording) -> Iterator[tuple[Span, LinkTrouble]]:
+    """What each fault did to links, and when."""
+    for fault in run.faults:
+        whole = Span(fault.injected_ns, run.fault_end_ns(fault))
+        for trouble in fault.troubles or troubles_of(_planned_rules(plan, fault, run.topology), *whole):
+            begin_ns = max(whole.begin_ns, trouble.begin_ns)  # on Ray, a rule takes a while to reach the hosts
+            if begin_ns < trouble.end_ns:
+                yield Span(begin_ns, trouble.end_ns), trouble
+
+
+def _planned_rules(plan: Plan, fault: FaultRecord, topology: Topology) -> list[LinkRule]:
+    """The rules of a built-in fault whose heal did not record them, as in the runs of earlier releases."""
+    if fault.traits.splits_network or fault.traits.mutes_nodes:
+        links = _cut_links(fault, topology)
+        return [LinkRule(sources=tuple(sources), targets=tuple(targets), drop=True) for sources, targets in links]
+    if not fault.links or fault.fault not in FAULTS:
+        return []
+    steps = [step for step in every_step(plan.chaos) if step.fault == fault.fault and fault.key in ("", step.key)]
+    planned = fault_of(steps[0]) if len(steps) == 1 else None
+    if isinstance(planned, LinkFault):
+        return [planned.rule(sources, targets) for sources, targets in fault.links]
+    return []
+
+
+def _cut_links(fault: FaultRecord, topology: Topology) -> Iterable[tuple[Iterable[NodeId], Iterable[NodeId]]]:
+    """The links that a fault cuts. Earlier releases recorded only its sides, or the nodes that it hit."""
+    if fault.links is not None:
+        return fault.links
+    everyone = range(len(topology.regions))
+    if fault.sides:
+        sides = []
+        for names in fault.sides.groups:
+            sides.append([node for node in everyone if topology.name(node) in names])
+        return combinations(sides, 2)
+    if fault.traits.mutes_nodes:
+        return [(fault.nodes, everyone)]
+    others = set(everyone).difference(fault.nodes)
+    return [] if others.isdisjoint(topology.servers) else [(fault.nodes, others)]

@@ -1,0 +1,44 @@
+"""The timeouts that lossy links explain, in a network that sends no lost message again."""
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from math import sqrt
+
+import numpy as np
+
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Requests
+from splitbrain.experiments.results.harms.causes.conditions import Nodes
+from splitbrain.experiments.results.harms.causes.links import LossyLinks, lossy_links
+from splitbrain.experiments.results.store.harms import TOO_FEW_REPLICAS
+
+TIMEOUTS = ("timed-out", "read-timed-out", *TOO_FEW_REPLICAS)  # of a client, a coordinator or a failure detector
+MOST_MESSAGES = 10  # a request is taken to need at most so many messages, and to time out if any is lost
+DEVIATIONS = 3  # chance may raise a count by so many standard deviations
+
+
+def unrepaired_losses(plan: Plan, run: Recording) -> list[LossyLinks]:
+    """The run's lossy links; none if TCP sends the lost messages again, in the model or between real servers."""
+    if plan.cluster.transport == "tcp" or kind_of(plan).has_containers:
+        return []
+    return list(lossy_links(plan, run))
+
+
+def lossy_spans(run: Recording, losses: Sequence[LossyLinks], nodes: Nodes, requests: Requests) -> Iterator[Span]:
+    """When the links between some nodes lost enough messages to explain the timeouts of their requests."""
+    on_path = [links for links in losses if links.sources & nodes and links.targets & nodes]
+    changes_ns = {at_ns for links in on_path for at_ns in links.span}
+    changes_ns |= {at_ns for fault in run.faults for at_ns in (fault.injected_ns, run.fault_end_ns(fault))}
+    for span in map(Span._make, pairwise(sorted(changes_ns))):
+        lost_share = max((links.share for links in on_path if links.span.cut(*span)), default=0)
+        if not lost_share:
+            continue
+        due = requests.due_in(span)
+        chance_of_any_loss = 1 - (1 - lost_share) ** MOST_MESSAGES
+        expected_timeouts = due.sizes.sum() * chance_of_any_loss
+        timeouts = due.sizes[np.isin(due.errors, TIMEOUTS)].sum()
+        if timeouts <= expected_timeouts + DEVIATIONS * sqrt(expected_timeouts) + 1:
+            yield span

@@ -1,0 +1,161 @@
+"""The outages of services: when one lacked a leader, enough replicas, or any server.
+
+They come from the servers' record (`states.py`), so they don't depend on what clients sent or how long they waited.
+Requests serve only as a cross-check: a time in which clients did get their answers is no outage.
+"""
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import get_args
+
+from splitbrain.actors.settings import SECOND
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
+from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.span import Span, measured
+from splitbrain.experiments.measure.users.requests import OK, Requests, merged
+from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services
+from splitbrain.experiments.results.harms.causes.conditions import Nodes
+from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
+from splitbrain.experiments.results.store.harms import Outage, OutageKind
+
+SHORT_FAULT_NS = 2 * SECOND  # a failover includes the wait for servers that are back this soon
+RECOVERY_NS = SECOND // 10  # a shorter recovery ends no outage, as when a leader resumes and is deposed at once
+HANDOVER_NS = SECOND // 2  # enough for a vote between continents
+
+
+def outages_of(plan: Plan, run: Recording) -> tuple[Outage, ...]:
+    """The outages in the measured time, in order, each with one span."""
+    outages: list[Outage] = []
+    for service in states_of(plan, run):
+        for kind in get_args(OutageKind):
+            outages += _outages(plan, run, service, kind)
+    return tuple(sorted(outages, key=lambda outage: outage.spans_ms))
+
+
+def _outages(plan: Plan, run: Recording, service: str, kind: OutageKind) -> Iterator[Outage]:
+    """A service's outages of one kind."""
+    states_by_service = states_of(plan, run)
+    states = states_by_service[service]
+    measured_span = measured(run)
+    for first, last in _lacking(states, kind):
+        lacking_span = Span(states[first].span.begin_ns, states[last].span.end_ns)
+        begin_ns = lacking_span.begin_ns if first > 0 else _after_start_ns(states[: last + 1], measured_span)
+        begin_ns = max(measured_span.begin_ns, begin_ns)
+        end_ns = min(measured_span.end_ns, lacking_span.end_ns)
+        is_between_leaders = kind == "no_leader" and first > 0 and last + 1 < len(states)
+        with_neighbours = states[first - 1 : last + 2]
+        if begin_ns >= end_ns or (is_between_leaders and _is_handover(with_neighbours)):
+            continue
+        begin_ns = _confirmed_begin_ns(plan, run, service, states[first], Span(begin_ns, end_ns))
+        if begin_ns >= end_ns:
+            continue
+        is_whole = Span(begin_ns, end_ns) == lacking_span
+        staying_leaders = _staying_leaders(states, first, last) if kind == "no_leader" else ()
+        yield Outage(
+            kind=kind,
+            length_ms=(end_ns - begin_ns) / 1e6,
+            spans_ms=((begin_ns / 1e6, end_ns / 1e6),),
+            service=service if len(states_by_service) > 1 else "",
+            is_failover=is_between_leaders and is_whole and _is_failover(with_neighbours),
+            lasts_to_end=end_ns == measured_span.end_ns,
+            is_of_some_keys=any(state.short_keys for state in states[first : last + 1]),
+            stalled_leaders=tuple(map(run.topology.name, sorted(staying_leaders))),
+        )
+
+
+def _confirmed_begin_ns(plan: Plan, run: Recording, service: str, first_state: ServiceState, span: Span) -> int:
+    """When an outage began, given the answers that clients got in its span; the span's end if those disprove it."""
+    is_stall = not first_state.condition.stalled.isdisjoint(run.topology.services[service])
+    requests = _affected(plan, run, service, span, with_indirect=is_stall)
+    if not requests:
+        return span.begin_ns
+    answered_until_ns = _answered_until_ns(merged(requests), span)
+    # A buffer may hide the beginning of a stall. Otherwise, early answers are those of other keys.
+    if is_stall or answered_until_ns == span.end_ns:
+        return answered_until_ns
+    return span.begin_ns
+
+
+def _staying_leaders(states: Sequence[ServiceState], first: int, last: int) -> Nodes:
+    """The stalled leaders that kept their role in all states from `first` to `last`, and that nobody then replaced."""
+    during = (state.stalled_leaders for state in states[first : last + 1] if "no_leader" in state.lacks)
+    after = (state.answering or () for state in states[last + 1 : last + 2])
+    return states[first].stalled_leaders.intersection(*during, *after)
+
+
+def _affected(plan: Plan, run: Recording, service: str, span: Span, *, with_indirect: bool) -> list[Requests]:
+    """The requests that an outage would hit, by group. If clients write, an answered read does not disprove it."""
+    table = table_of(run)
+    callers = set()
+    for workload in {group.workload for group in table.requests}:
+        services = needed_services(plan, run, workload) if with_indirect else called_services(plan, workload)
+        if service in services:
+            callers.add(workload)
+    due = {group: rows.due_in(span) for group, rows in table.requests.items() if group.workload in callers}
+    writes = [rows for group, rows in due.items() if group.function not in READS]
+    failed_reads = [rows.where(~rows.served) for group, rows in due.items() if group.function in READS]
+    return writes + failed_reads if writes else list(due.values())
+
+
+def _answered_until_ns(requests: Requests, span: Span) -> int:
+    """Until when all requests that were due in a span got answers without waiting for its end."""
+    is_ok = requests.served & (requests.outcomes == OK)
+    is_within = is_ok & (requests.ended_ns < span.end_ns)
+    waits_ns = requests.ended_ns - requests.due_ns
+    # The last requests end after the span even if nothing holds them up.
+    is_held = ~requests.served | (waits_ns > 2 * waits_ns[is_within].max(initial=0))
+    if is_within.any() and not is_held.any():
+        return span.end_ns
+    first_held_ns = requests.due_ns[is_held].min(initial=span.end_ns)
+    is_earlier = is_within & (requests.due_ns < first_held_ns)
+    return int(requests.ended_ns[is_earlier].max(initial=span.begin_ns))
+
+
+def _lacking(states: Sequence[ServiceState], kind: OutageKind) -> list[tuple[int, int]]:
+    """The indexes of the first and the last state of each time in which a service lacked something."""
+    times: list[tuple[int, int]] = []
+    for index, state in enumerate(states):
+        if kind not in state.lacks:
+            continue
+        if times:
+            first, last = times[-1]
+            if state.span.begin_ns - states[last].span.end_ns < RECOVERY_NS:
+                times[-1] = (first, index)
+                continue
+        times.append((index, index))
+    return times
+
+
+def _after_start_ns(states: Sequence[ServiceState], span: Span) -> int:
+    """From when the first election is an outage: once a fault hinders it, or throughout if it never ends."""
+    end_ns = states[-1].span.end_ns
+    if end_ns >= span.end_ns:
+        return 0
+    for state in states:
+        if any(state.condition):
+            return state.span.begin_ns
+    return end_ns
+
+
+def _is_handover(states: Sequence[ServiceState]) -> bool:
+    """Whether connected servers changed their leader with one vote, as in a deploy.
+
+    `states` are those of a time without a leader, with one more before and one after.
+    """
+    before, first = states[:2]
+    is_short = states[-1].span.begin_ns - first.span.begin_ns < HANDOVER_NS
+    has_new_fault = not before.condition.includes(first.condition)
+    return is_short and not has_new_fault and not first.condition.cuts
+
+
+def _is_failover(states: Sequence[ServiceState]) -> bool:
+    """Whether a fault began a time without a leader, and an election ended it. `states` is as for `_is_handover`."""
+    before, first = states[:2]
+    heals_ns = (now.span.begin_ns for then, now in pairwise(states) if not now.condition.includes(then.condition))
+    last, after = states[-2:]
+    begins_with_fault = not before.condition.includes(first.condition)
+    ends_with_heal = not after.condition.includes(last.condition)
+    has_late_heal = max(heals_ns, default=0) > first.span.begin_ns + SHORT_FAULT_NS
+    return begins_with_fault and not ends_with_heal and not has_late_heal

@@ -1,0 +1,263 @@
+"""The cause of each request's wait: a recorded fact that held meanwhile, such as "no leader" or "n1 is saturated".
+
+If several held, the one counts that held for the largest part of the wait. So a request that is sent to a dead leader
+lacks a leader if the election takes most of its timeout, and else it waits for a silent server.
+
+Most causes hold for all requests in some periods, and form a `_Timeline`. A few depend on the server to which an
+operation went. Both sorts are offered to a `_BestCauses`, which keeps the best for each request.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cache
+from itertools import chain
+from operator import itemgetter
+
+import numpy as np
+from numpy.typing import NDArray
+
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services
+from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
+from splitbrain.experiments.results.harms.causes.outages import outages_of
+from splitbrain.experiments.results.harms.causes.saturation import saturation_of
+from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
+from splitbrain.experiments.results.store.harms import DELIVERY, TOO_FEW_REPLICAS, Cause, Outage, OutageKind
+
+# The time for which a cause held counts in full, except for these two.
+SATURATION_WEIGHT = 0.5  # a saturated server still answers, so an outage explains more
+LOSS_WEIGHT = 0.25  # the record does not show whose messages were lost, so any other fact explains more
+START_ERRORS = ("connection-refused", "connection-reset", "unreachable", *TOO_FEW_REPLICAS)
+
+
+class _Timeline:
+    """Causes that held one after the other. With `errors`, they explain only the requests that failed with those."""
+
+    def __init__(self, periods: Sequence[tuple[Span, Cause]], *, weight: float = 1, errors: Sequence[str] = ()) -> None:
+        self._errors = errors
+        self._causes = np.array([*(cause for _, cause in periods), None], object)  # None is for after the last period
+        spans_ns = np.array([span for span, _ in periods], float)
+        begins_ns, self._ends_ns = spans_ns[:, 0], spans_ns[:, 1]
+        lengths_ns = (self._ends_ns - begins_ns) * weight
+        held_by_end_ns = lengths_ns.cumsum()
+        held_by_begin_ns = held_by_end_ns - lengths_ns
+        # Each beginning and end in order, and the time held until then. Interpolating gives it for any other time.
+        self._edges_ns = spans_ns.ravel()
+        self._held_by_edge_ns = np.column_stack([held_by_begin_ns, held_by_end_ns]).ravel()
+
+    def held_ns(self, requests: Requests) -> NDArray[np.float64]:
+        """For how much of each request's wait any of the causes held, times their weight."""
+        ended_ns = np.maximum(requests.ended_ns, requests.due_ns + 1)  # a request that failed at once has a cause too
+        held_by_due_ns = np.interp(requests.due_ns, self._edges_ns, self._held_by_edge_ns)
+        held_by_end_ns = np.interp(ended_ns, self._edges_ns, self._held_by_edge_ns)
+        held_ns: NDArray[np.float64] = (held_by_end_ns - held_by_due_ns).round(1)  # so that equal times are equal
+        if self._errors:
+            held_ns[~np.isin(requests.errors, self._errors)] = 0
+        return held_ns
+
+    def first_causes(self, requests: Requests) -> NDArray[np.object_]:
+        """For each request, the first cause that held since it was due."""
+        return self._causes[self._ends_ns.searchsorted(requests.due_ns, "right")]
+
+
+class _BestCauses:
+    """For each row of one group's requests, the cause that held longest. Of two equal ones, the first offered stays."""
+
+    def __init__(self, requests: Requests) -> None:
+        self._requests = requests
+        self._due_ns = requests.due_ns.data  # a memoryview is faster than an array for single items
+        self._ended_ns = requests.ended_ns.data
+        self._held_ns = np.zeros(len(requests.due_ns))
+        self.causes = np.full(len(requests.due_ns), None, object)
+
+    def offer(self, timeline: _Timeline) -> None:
+        held_ns = timeline.held_ns(self._requests)
+        is_better = held_ns > self._held_ns
+        self._held_ns[is_better] = held_ns[is_better]
+        self.causes[is_better] = timeline.first_causes(self._requests)[is_better]
+
+    def offer_for_operation(self, cause: Cause, *, due_ns: int, wait_ns: int, held_ns: int) -> None:
+        """Offers the cause of one operation to the rows that may stand for it: due then, and about as long."""
+        for row in range(bisect_left(self._due_ns, due_ns), bisect_right(self._due_ns, due_ns)):
+            is_about_as_long = wait_ns / 2 <= self._ended_ns[row] - due_ns <= 2 * wait_ns
+            if is_about_as_long and held_ns > self._held_ns[row]:
+                self._held_ns[row] = held_ns
+                self.causes[row] = cause
+
+
+def causes_of(
+    plan: Plan, run: Recording, table: Table, requests: Mapping[Group, Requests]
+) -> Mapping[Group, Sequence[Cause | None]]:
+    """A cause or None for each row of a group's requests, answered or not. A group without any may be left out."""
+    best_by_group = {group: _BestCauses(group_requests) for group, group_requests in requests.items()}
+    service_timelines = list(_service_timelines(plan, run))
+    needed_by = cache(lambda workload: needed_services(plan, run, workload))
+    cut_off_timelines = cache(lambda region, workload: list(_cut_off_timelines(plan, run, region, workload)))
+    for group, best in best_by_group.items():
+        for service, timeline in service_timelines + cut_off_timelines(group.region, group.workload):
+            if group.function == DELIVERY or service in needed_by(group.workload):
+                best.offer(timeline)
+    for group, timeline in _loss_timelines(plan, run, requests):
+        best_by_group[group].offer(timeline)
+    for operation, held_ns, cause in _causes_of_operations(plan, run):
+        group = Group(run.topology.regions[operation.node], operation.workload, operation.function)
+        if group in best_by_group:
+            due_ns = operation.intended_ns // table.step_ns * table.step_ns  # rounded down, as in the rows
+            wait_ns = (operation.ended_ns or run.end_ns) - operation.intended_ns
+            best_by_group[group].offer_for_operation(cause, due_ns=due_ns, wait_ns=wait_ns, held_ns=held_ns)
+    return {group: best.causes.tolist() for group, best in best_by_group.items()}
+
+
+def _loss_timelines(
+    plan: Plan, run: Recording, requests: Mapping[Group, Requests]
+) -> Iterator[tuple[Group, _Timeline]]:
+    """For each group, when lossy links on the path of its requests explain their timeouts."""
+    if not run.faults:
+        return
+    # lazy: it takes a fault to lose messages
+    from splitbrain.experiments.results.harms.causes.lost_messages import TIMEOUTS, lossy_spans, unrepaired_losses
+
+    lossy_links = unrepaired_losses(plan, run)
+    if not lossy_links:
+        return
+    for group, group_requests in requests.items():
+        nodes = _nodes_on_path(run, group.region, needed_services(plan, run, group.workload))
+        spans = lossy_spans(run, lossy_links, nodes, group_requests)
+        periods = [(span, Cause(kind="lost_messages")) for span in spans]
+        if periods:
+            yield group, _Timeline(periods, weight=LOSS_WEIGHT, errors=TIMEOUTS)
+
+
+def _nodes_on_path(run: Recording, region: str, services: Iterable[str]) -> Nodes:
+    """The clients of a region, and the servers of some services."""
+    topology = run.topology
+    clients = frozenset(node for node in topology.clients if topology.regions[node] == region)
+    return clients.union(*(topology.services.get(service, ()) for service in services))
+
+
+def _causes_of_operations(plan: Plan, run: Recording) -> Iterator[tuple[Operation, int, Cause]]:
+    """Each operation whose server was silent or starting, with the ns for which that held, and the cause."""
+    states_by_service = states_of(plan, run)
+    all_states = chain.from_iterable(states_by_service.values())
+    if not any(any(state.condition) for state in all_states):
+        return  # no node was ever down, stalled, cut off or starting
+    from splitbrain.experiments.results.harms.causes.silences import (
+        Silences,  # lazy: it takes a fault to silence a server
+    )
+    from splitbrain.experiments.results.harms.causes.starts import failed_at_starts
+
+    yield from Silences(plan, run, states_by_service)
+    for operation, server, held_ns in failed_at_starts(plan, run):
+        yield operation, held_ns, _starting_cause(run, frozenset({server}))
+
+
+def _starting_cause(run: Recording, servers: Nodes) -> Cause:
+    topology = run.topology
+    service = topology.service_of(min(servers)) if len(topology.services) > 1 else ""
+    return Cause(kind="starting", service=service, servers=tuple(map(topology.name, sorted(servers))))
+
+
+def _start_timelines(run: Recording, service: str, states: Sequence[ServiceState]) -> Iterator[_Timeline]:
+    """When servers of a service were starting.
+
+    That explains any request in an outage that lasts because too few servers are up. While the service works, it
+    explains only certain errors: refused connections, and replicas that are taken for dead.
+    """
+    servers = frozenset(run.topology.services[service])
+    in_outages: list[tuple[Span, Cause]] = []
+    while_working: list[tuple[Span, Cause]] = []
+    for state in states:
+        starting = state.condition.starting & servers
+        if not starting:
+            continue
+        is_majority_up = 2 * len(servers - state.condition.down - starting) > len(servers)
+        if "no_server" in state.lacks or ("no_leader" in state.lacks and not is_majority_up):
+            in_outages.append((state.span, _starting_cause(run, starting)))
+        elif not state.lacks:
+            while_working.append((state.span, _starting_cause(run, starting)))
+    if in_outages:
+        yield _Timeline(in_outages)
+    if while_working:
+        yield _Timeline(while_working, errors=START_ERRORS)
+
+
+def _service_timelines(plan: Plan, run: Recording) -> Iterator[tuple[str, _Timeline]]:
+    """The starts, the outages and the saturation of each service, with its name. The order decides ties."""
+    states_by_service = states_of(plan, run)
+    outages = outages_of(plan, run)
+    for service, states in states_by_service.items():
+        for timeline in _start_timelines(run, service, states):
+            yield service, timeline
+        periods = _outage_periods(states, outages, _shown_name(service, states_by_service))
+        if periods:
+            yield service, _Timeline(periods)
+    saturation = saturation_of(run)
+    # A saturated callee holds up its caller too, so it should win a tie. Files list a caller before its callee.
+    for service in sorted(saturation, key=list(states_by_service).index, reverse=True):
+        periods = []
+        for span, servers in saturation[service]:
+            names = tuple(map(run.topology.name, servers))
+            cause = Cause(kind="saturated", service=_shown_name(service, states_by_service), servers=names)
+            periods.append((span, cause))
+        yield service, _Timeline(periods, weight=SATURATION_WEIGHT)
+
+
+def _shown_name(service: str, all_services: Collection[str]) -> str:
+    """A cause names its service only if the run has several."""
+    return service if len(all_services) > 1 else ""
+
+
+def _outage_periods(
+    states: Sequence[ServiceState], outages: Iterable[Outage], service: str
+) -> list[tuple[Span, Cause]]:
+    """The times of a service's outages in order, each with the gravest thing that the service lacked then.
+
+    What it lacked outside its outages, as in a brief handover, is no cause: no view could say how long that took.
+    """
+    state_ends_ns = [state.span.end_ns for state in states]
+    periods = []
+    for outage in outages:
+        if outage.service != service:
+            continue
+        begin_ns, end_ns = (round(at_ms * 1e6) for at_ms in outage.spans_ms[0])
+        first, last = bisect_right(state_ends_ns, begin_ns), bisect_left(state_ends_ns, end_ns)
+        for state in states[first : last + 1]:
+            if state.lacks and state.lacks[0] == outage.kind:
+                periods.append((Span(max(begin_ns, state.span.begin_ns), state.span.end_ns), outage.cause))
+    return sorted(periods, key=itemgetter(0))
+
+
+def _cut_off_timelines(plan: Plan, run: Recording, region: str, workload: str) -> Iterator[tuple[str, _Timeline]]:
+    """When a service worked, but no chain of links led from a region's clients to a server that could answer."""
+    topology = run.topology
+    clients = [node for node in topology.clients if topology.regions[node] == region]
+    called_servers = [server for name in called_services(plan, workload) for server in topology.services[name]]
+    if not clients or not called_servers:
+        return
+
+    @cache
+    def in_reach(condition: Condition) -> Nodes:
+        entries = frozenset().union(*(condition.reached_by(client, called_servers) for client in clients))
+        return condition.connected_to(entries, topology.servers)
+
+    states_by_service = states_of(plan, run)
+    for service, states in states_by_service.items():
+        servers = frozenset(topology.services[service])
+        known = run.known_of.get(service)
+        lack_of_reached_servers: OutageKind = "too_few_replicas" if known and known.quorums else "no_leader"
+        periods = []
+        for state in states:
+            if not state.condition.cuts or state.lacks:
+                continue
+            reached = in_reach(state.condition)
+            if reached.isdisjoint(state.answering or servers):
+                kind = lack_of_reached_servers if reached & servers else "no_server"
+                cause = Cause(kind=kind, service=_shown_name(service, states_by_service), is_cut_off=True)
+                periods.append((state.span, cause))
+        if periods:
+            yield service, _Timeline(periods)

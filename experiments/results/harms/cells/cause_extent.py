@@ -1,0 +1,89 @@
+"""How much of a cell's harm a cause explains. Only one that explains most of it may be stated without its extent."""
+
+from collections.abc import Sequence
+from statistics import median
+from typing import NamedTuple
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.cells.run_cell import RunTopic, Seed
+from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
+from splitbrain.experiments.results.harms.measure.main_cause import without_names
+from splitbrain.experiments.results.store.harms import Cause, Harm, Outage, Topic
+
+WITH_CAUSES: tuple[Topic, ...] = ("failed", "outage", "refused", "slow")
+
+
+class Extent(NamedTuple):
+    """Where a phrase's cause held."""
+
+    share: float  # of the phrase's requests; the median of the runs that have the cause
+    runs: int = 0  # how many have it, if they are under half of those with the phrase; otherwise 0
+
+
+def extent_of(shown: Shown) -> Extent:
+    """The extent of the cause that a topic's example has."""
+    cause = shown.harm.cause
+    shares = [share for in_run in shown.by_run if cause and (share := _share_with(cause, in_run))]
+    if not shares:
+        return Extent(shown.harm.cause_share)
+    is_rare = 2 * len(shares) < len(shown.by_run)
+    return Extent(median(shares), runs=len(shares) if is_rare else 0)
+
+
+def _share_with(cause: Cause, in_run: RunTopic) -> float:
+    """The share of a topic's requests in one run that are known to have a cause."""
+    # The clauses of a time without answers may share requests, and each has the cause of only one of its outages.
+    harms = in_run.harms if in_run.topic == "outage" else in_run.clauses
+    alike = [harm for harm in harms if harm.cause and without_names(harm.cause) == without_names(cause)]
+
+    def requests_of(harm: Harm) -> int:
+        if cause.kind == "error":  # those that waited an outage out have none
+            return harm.count if harm.kind == "failed" else 0
+        return harm.count + harm.waited
+
+    return sum(harm.cause_share * requests_of(harm) for harm in alike) / max(1, sum(map(requests_of, harms)))
+
+
+def covering_outages(result: Result) -> dict[Topic, Outage]:
+    """The cell's outages that need no length, each by the first topic that it causes.
+
+    An outage that follows some phrases reads as the cause of them all, so it must last through each.
+    """
+    topics = [shown for shown in result.with_own_phrase if shown.topic in WITH_CAUSES and not shown.harm.is_unknown]
+    covering: dict[Topic, Outage] = {}
+    for outage in result.outages:
+        for shown in topics:
+            # The phrase on a rare harm would not say how long the outage was in the other runs.
+            if outage.is_failover or not result.is_common(shown) or not _lasts_through(outage.cause, shown):
+                break
+            if shown.harm.cause and without_names(shown.harm.cause) == without_names(outage.cause):
+                covering[shown.topic] = outage
+                break
+    return covering
+
+
+def is_brief_outage(harm: Harm, seed: Seed) -> bool:
+    """Whether a harm's cause is an outage of its run, of whichever row, that covers under half of its time."""
+    outages = _with_cause(seed.impact.outages, harm.cause) if harm.cause else []
+    return bool(outages) and not _covers(outages, [harm])
+
+
+def _lasts_through(cause: Cause, shown: Shown) -> bool:
+    """Whether the cell's outages of a cause cover most of a topic's time, in every run that has the topic."""
+    return all(_covers(_with_cause(in_run.seed.outages, cause), in_run.clauses) for in_run in shown.by_run)
+
+
+def _with_cause(outages: Sequence[Outage], cause: Cause) -> list[Outage]:
+    return [outage for outage in outages if without_names(outage.cause) == without_names(cause)]
+
+
+def _covers(outages: Sequence[Outage], harms: Sequence[Harm]) -> bool:
+    harmed, lacking = _time_of(harms), _time_of(outages)
+    return 2 * sum(span.cut(*other) for span in harmed for other in lacking) >= length_ns(harmed)
+
+
+def _time_of(parts: Sequence[Harm] | Sequence[Outage]) -> list[Span]:
+    spans_ms = (span_ms for part in parts for span_ms in part.spans_ms)
+    return union(Span(round(begin_ms * 1e6), round(end_ms * 1e6)) for begin_ms, end_ms in spans_ms)

@@ -1,0 +1,118 @@
+"""The phrases that say why users were harmed: a cause, an HTTP reply, or a server's exit."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, length_text, some
+from splitbrain.experiments.results.store.harms import Cause, Exit, FirstStartLoss, Harm, Outage, Reply
+from splitbrain.experiments.text.printable import one_line
+
+
+def cause_text(cause: Cause) -> str:
+    """`n1 is saturated`, `too few replicas`."""
+    if cause.has_slow_start:
+        return f"{cause_text(replace(cause, has_slow_start=False))}; then a slow restart"
+    of_service = f" of {cause.service}" if cause.service else ""
+    match cause.kind:
+        case "no_leader" if cause.is_cut_off:
+            return f"no leader{of_service} in reach"
+        case "no_server" if cause.is_cut_off:
+            return f"no server{of_service} in reach"
+        case "too_few_replicas" if cause.is_cut_off:
+            return f"too few replicas{of_service} in reach"
+        case "no_leader" if cause.stalled_leaders:
+            stay = "stay leaders" if len(cause.stalled_leaders) > 1 else "stays leader"
+            return f"{some(cause.stalled_leaders)} {stay}{of_service}"
+        case "no_leader":
+            return f"no leader{of_service} with a quorum"
+        case "too_few_replicas":
+            return f"too few replicas{of_service}"
+        case "no_server":
+            return f"no server{of_service} up"
+        case "saturated" | "starting":
+            servers = some(cause.servers) or f"a server{of_service}"
+            verb = "are" if len(cause.servers) > 1 else "is"
+            return f"{servers} {verb} {cause.kind}"
+        case "lost_messages":
+            return "loss; try transport: tcp"
+        case "silent_server":
+            retry = "then retry" if cause.has_retry else "no retry"
+            timeout = f" (timeout {length_text(cause.timeout_ms)}, {retry})" if cause.timeout_ms else ""
+            who = "callers" if cause.service else "clients"
+            return f"{who} wait for a silent server{of_service}{timeout}; others can answer"
+        case "error":
+            return f"error: {cause.error}"
+
+
+def with_share(text: str, share: float) -> str:
+    """A cause's text, with its share of a harm's requests if that is under half: `for 30% of them, n1 is saturated`."""
+    return f"for {max(share, 0.01):.0%} of them, {text}" if share < 0.5 else text
+
+
+def reply_text(harm: Harm, reply: Reply) -> str:
+    """`HTTP 500`, `3 failed with HTTP 502`."""
+    if harm.kind != "failed":
+        return f"every answered read got HTTP {reply.status}"
+    if harm.replied < harm.count:
+        return f"{harm.replied:,} {harm.slot} with HTTP {reply.status}"
+    return f"HTTP {reply.status}"
+
+
+def reply_note(reply: Reply) -> str:
+    return f"the first HTTP {reply.status} said: {one_line(reply.body)}" if reply.body else ""
+
+
+def exits_text(exits: Sequence[Exit], count: int) -> str:
+    """`app1 exits`, `n1 and n2 exit 5 times in all`."""
+    servers = list(dict.fromkeys(ended.server for ended in exits))
+    verb = "exit" if len(servers) > 1 else "exits"
+    text = f"{some(servers)} {verb}"
+    if count > len(servers):
+        text += " twice" if count == 2 else f" {count:,} times"
+        if len(servers) > 1:
+            text += " in all"
+    return text
+
+
+def exits_note(exits: Sequence[Exit]) -> str:
+    """The first few reasons, each with its servers: `n1 and n2 ended with status 1, after out of memory`."""
+    servers_by_reason: dict[str, list[str]] = {}
+    for ended in sorted(exits, key=lambda ended: ended.at_ms):
+        reason = f"signal {-ended.status}" if ended.status < 0 else f"status {ended.status}"
+        if ended.is_before_run:
+            reason += " before the run"
+        if ended.line:
+            reason += f", after {one_line(ended.line)}"
+        servers_by_reason.setdefault(reason, []).append(ended.server)
+    texts = [f"{some(sorted(set(servers)))} ended with {reason}" for reason, servers in servers_by_reason.items()]
+    return "; ".join(texts[:MOST_NAMED])
+
+
+def first_start_text(losses: Sequence[FirstStartLoss]) -> str:
+    """`n3 lost files of its first start`."""
+    servers = list(dict.fromkeys(loss.server for loss in losses))
+    whose = "their" if len(servers) > 1 else "its"
+    return f"{some(servers)} lost files of {whose} first start"
+
+
+def first_start_note(losses: Sequence[FirstStartLoss]) -> str:
+    return (
+        f"{losses[0].server} had not synced {one_line(losses[0].files)}; Linux would write that back within 30 s, "
+        "so to test an older cluster, set `sync_at_start: true` in the server's settings"
+    )
+
+
+def outage_text(outage: Outage, *, has_length: bool = True) -> str:
+    """`no leader with a quorum for 15 s`. A failover always has its length: `new leader after 1.2 s`."""
+    if outage.is_failover:
+        of_service = f" of {outage.service}" if outage.service else ""
+        return f"new leader{of_service} after {length_text(outage.length_ms)}"
+    text = cause_text(outage.cause)
+    if outage.is_of_some_keys:
+        text += " for some keys"
+    if has_length:
+        text += f" for {length_text(outage.length_ms)}"
+        text += " in all" if outage.bursts > 1 else ""
+        text += ", to the end" if outage.lasts_to_end else ""
+    return text

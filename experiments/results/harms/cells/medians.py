@@ -1,0 +1,251 @@
+"""Makes one phrase of a cell from the same phrase in several runs.
+
+Each number is computed for each run, and the cell states its median over the runs that have the phrase. If some don't,
+the cell says so: `in 2 of 5 runs`. So counts add up within a run, but need not in a cell.
+
+Words have no median. One such as `throughout` stands if at least half of those runs have it. Names, such as the users
+and the cause, are those of an *example*: the middle one of the runs that name the commonest users. A time without
+answers prefers the users whose own median it is. If other runs name other regions, so does the cell: `in eu or us`.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from math import ceil
+from statistics import median
+from typing import NamedTuple
+
+from msgspec.structs import asdict, replace
+
+from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.results.harms.cells.run_cell import RunTopic, Seed
+from splitbrain.experiments.results.harms.measure.severity import GRAVE
+from splitbrain.experiments.results.store.harms import Harm, Ongoing, Outage, Topic
+from splitbrain.experiments.results.store.timeline import UserGroup
+
+
+class MedianHarm(Harm, frozen=True, kw_only=True):
+    """A harm whose numbers are medians. Its `spans_ms` are those of the example, so no number may come from them."""
+
+    median_bursts: int
+    median_longest_burst_ms: float
+    users_elsewhere: tuple[tuple[UserGroup, ...], ...]  # of each run that has it in other regions than the example
+
+    @property
+    def bursts(self) -> int:
+        return self.median_bursts
+
+    @property
+    def longest_burst_ms(self) -> float:
+        return self.median_longest_burst_ms
+
+
+class MedianOutage(Outage, frozen=True, kw_only=True):
+    """The same for an outage of the cluster."""
+
+    median_bursts: int
+    runs: int  # how many have it
+
+    @property
+    def bursts(self) -> int:
+        return self.median_bursts
+
+
+class Shown(NamedTuple):
+    """What a cell states on one topic."""
+
+    by_run: tuple[RunTopic, ...]  # the topic in each run that has it
+    example: RunTopic
+    clauses: tuple[Harm, ...]  # the medians of the runs' clauses
+    runs: int  # how many runs have this topic; 0 if all do
+    rare_clauses: tuple[Harm, ...] = ()  # each run's clause on further users, if under half of the runs have one
+
+    @property
+    def topic(self) -> Topic:
+        return self.example.topic
+
+    @property
+    def harm(self) -> Harm:
+        return self.clauses[0]
+
+    @property
+    def total(self) -> int:
+        return median_count(in_run.total for in_run in self.by_run)
+
+    @property
+    def longest_wait_ms(self) -> float:
+        return median(in_run.longest_wait_ms for in_run in self.by_run)
+
+    def in_run(self, seed: Seed) -> RunTopic | None:
+        """The topic in one of the cell's runs; None if that run lacks it."""
+        return next((in_run for in_run in self.by_run if in_run.seed is seed), None)
+
+
+class LostLater(NamedTuple):
+    """What a cell states on the items of one kind that were acknowledged in its row, and lost later."""
+
+    harm: Harm  # its count is the median of the runs that lost any
+    runs: int  # how many did
+
+
+def median_count(counts: Iterable[int]) -> int:
+    """A half is rounded up, so that one loss in two runs does not read as none."""
+    return ceil(median(counts))
+
+
+def median_topic(by_run: Sequence[RunTopic], all_runs: int) -> Shown:
+    """The medians of a topic, which `by_run` has for some of `all_runs` runs."""
+    first_clauses = [in_run.harm for in_run in by_run]
+    example = by_run[example_index(first_clauses)]
+    runs = len(by_run) if len(by_run) < all_runs else 0
+    shown = Shown(tuple(by_run), example, (median_harm(first_clauses),), runs)
+
+    second_clauses = [clause for in_run in by_run if (clause := _on_further_users(in_run, example.harm))]
+    unharmed_runs = len(by_run) - len(second_clauses)
+    if unharmed_runs > len(second_clauses):  # their median is 0
+        return shown._replace(rare_clauses=tuple(second_clauses))
+    return shown._replace(clauses=(shown.harm, median_harm(second_clauses, unharmed_runs)))
+
+
+def _on_further_users(in_run: RunTopic, example: Harm) -> Harm | None:
+    """A run's clause on users whom the cell's first clause does not name; None if it has none."""
+    first, *others = in_run.clauses
+    if in_run.topic != "outage":  # its clauses share no request, and the first one is counted already
+        return next(iter(others), None)
+    clauses = others if _is_elsewhere(first, example) else in_run.clauses
+    return next((clause for clause in clauses if not set(clause.users) <= set(example.users)), None)
+
+
+def example_index(harms: Sequence[Harm]) -> int:
+    """Which run's harm lends its names to the medians."""
+    if harms[0].kind in GRAVE:  # its phrase names no users
+        ranked = sorted(harms, key=lambda harm: harm.count)
+    else:
+        runs_by_users = Counter(harm.users for harm in harms)
+        fitting = [users for users in runs_by_users if _have_median_outage(users, harms)] or list(runs_by_users)
+        most_runs = max(runs_by_users[users] for users in fitting)
+        commonest = [harm for harm in harms if harm.users in fitting and runs_by_users[harm.users] == most_runs]
+        ranked = sorted(commonest, key=lambda harm: (harm.length_ms or 0, harm.count))
+    return harms.index(ranked[len(ranked) // 2])
+
+
+def _have_median_outage(users: Sequence[UserGroup], harms: Sequence[Harm]) -> bool:
+    """Whether these are times without answers whose median holds for some users, although a run may spare them."""
+    if not all(harm.is_total for harm in harms):
+        return False
+    median_ms = median(harm.length_ms or 0 for harm in harms)
+    of_users_ms = [(harm.length_ms or 0) if set(users) <= set(harm.users) else 0 for harm in harms]
+    return median(of_users_ms) == median_ms
+
+
+def median_harm(harms: Sequence[Harm], unharmed_runs: int = 0) -> Harm:
+    """The medians of a harm of each run. An unharmed run has a count and a length of 0, and no share or latency."""
+    if len(harms) == 1 and not unharmed_runs:
+        return harms[0]
+    zeros = [0] * unharmed_runs
+    example = harms[example_index(harms)]
+    counts = [harm.count for harm in harms] + zeros
+    spread = over_seeds(counts, (harm.is_lower_bound for harm in harms))
+    medians = replace(
+        example,
+        count=median_count(counts),
+        refused=median_count(counts) if example.slot == "refused" else 0,
+        waited=median_count([harm.waited for harm in harms] + zeros),
+        replied=median_count([_replied_like(example, harm) for harm in harms] + zeros),
+        length_ms=_median_of_known([*(harm.length_ms for harm in harms), *zeros]),
+        share=_median_of_known(harm.share for harm in harms),
+        usual_share=median(harm.usual_share for harm in harms),
+        wait_ms=_median_of_known(harm.wait_ms for harm in harms),
+        mean_wait_ms=_median_of_known(harm.mean_wait_ms for harm in harms),
+        longest_wait_ms=_median_of_known(harm.longest_wait_ms for harm in harms),
+        usual_wait_ms=_median_of_known(harm.usual_wait_ms for harm in harms),
+        is_lower_bound=spread is not None and spread.median_is_bound,
+        is_throughout=_in_half(harm.is_throughout for harm in harms),
+        is_after_heal=_in_half(harm.is_after_heal for harm in harms),
+        follows_heal=_in_half(harm.follows_heal for harm in harms),
+        lasts_to_end=_in_half(harm.lasts_to_end for harm in harms),
+    )
+    if example.throughput_ops_s is not None:  # an open loop has none, even if other runs name a closed one
+        medians = replace(
+            medians,
+            throughput_ops_s=_median_of_known(harm.throughput_ops_s for harm in harms),
+            usual_throughput_ops_s=_median_of_known(harm.usual_throughput_ops_s for harm in harms),
+        )
+    return MedianHarm(
+        **asdict(medians),
+        median_bursts=median_count([harm.bursts for harm in harms] + zeros),
+        median_longest_burst_ms=median([*(harm.longest_burst_ms for harm in harms), *zeros]),
+        users_elsewhere=tuple(harm.users for harm in harms if _is_elsewhere(harm, example)),
+    )
+
+
+def _is_elsewhere(harm: Harm, example: Harm) -> bool:
+    """Whether each of two harms has a region that the other spares."""
+    regions = {group.region for group in harm.users}
+    example_regions = {group.region for group in example.users}
+    return not regions <= example_regions and not example_regions <= regions
+
+
+def users_elsewhere(harm: Harm) -> Sequence[tuple[UserGroup, ...]]:
+    """The users in other regions whose numbers are in a harm's medians too."""
+    return harm.users_elsewhere if isinstance(harm, MedianHarm) else ()
+
+
+def median_outage(outages: Sequence[Outage]) -> MedianOutage:
+    """The medians of an outage of the cluster, over the runs that have it."""
+    example = sorted(outages, key=lambda outage: outage.length_ms)[len(outages) // 2]
+    lasts_to_end = _in_half(outage.lasts_to_end for outage in outages)
+    medians = replace(
+        example,
+        length_ms=median(outage.length_ms for outage in outages),
+        is_failover=_in_half(outage.is_failover for outage in outages) and not lasts_to_end,
+        lasts_to_end=lasts_to_end,
+    )
+    bursts = median_count(outage.bursts for outage in outages)
+    return MedianOutage(**asdict(medians), median_bursts=bursts, runs=len(outages))
+
+
+def median_ongoing(seeds: Sequence[Seed]) -> dict[int, list[Ongoing]]:
+    """The medians of the harms that go on from earlier rows, by the number of runs that have them."""
+    harms_by_topic: dict[Topic, list[Ongoing]] = {}
+    for seed in seeds:
+        for harm in seed.ongoing:
+            harms_by_topic.setdefault(harm.topic, []).append(harm)
+    medians_by_runs: dict[int, list[Ongoing]] = {}
+    for harms in sorted(harms_by_topic.values(), key=len, reverse=True):
+        example = sorted(harms, key=lambda harm: harm.length_ms)[len(harms) // 2]
+        medians = replace(
+            example,
+            length_ms=median(harm.length_ms for harm in harms),
+            prolonged_ms=median(harm.prolonged_ms for harm in harms),
+            is_milder=_in_half(harm.is_milder for harm in harms),
+            is_over=_in_half(harm.is_over for harm in harms),
+        )
+        medians_by_runs.setdefault(len(harms), []).append(medians)
+    return medians_by_runs
+
+
+def median_lost_later(seeds: Sequence[Seed]) -> dict[str, LostLater]:
+    """The medians of the losses that were acknowledged in a cell's row, by the name of their item."""
+    losses_by_item: dict[str, list[Harm]] = {}
+    for seed in seeds:
+        for loss in seed.lost_later:
+            losses_by_item.setdefault(loss.item, []).append(loss)
+    return {item: LostLater(median_harm(losses), len(losses)) for item, losses in losses_by_item.items()}
+
+
+def _replied_like(example: Harm, harm: Harm) -> int:
+    """How many requests of a harm are known to have got the HTTP status that the example names."""
+    if example.reply and harm.reply and example.reply.status == harm.reply.status:
+        return harm.replied
+    return 0
+
+
+def _median_of_known(values: Iterable[float | None]) -> float | None:
+    known = [value for value in values if value is not None]
+    return median(known) if known else None
+
+
+def _in_half(holds_by_run: Iterable[bool]) -> bool:
+    """Whether something holds in at least half of the runs."""
+    holds = list(holds_by_run)
+    return 2 * holds.count(True) >= len(holds)

@@ -1,0 +1,66 @@
+"""Decides which numbers of a harm are stated. Phrases and blocks both ask here, so they show the same ones."""
+
+from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.cells.run_cell import RunTopic
+from splitbrain.experiments.results.harms.cells.words import FEW
+from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
+
+NEARLY_ALL = 0.95  # a part with this share of a time is not stated apart from the whole
+FAR_LONGER = 8  # a longest latency of so many times the median would mislead alone, so the median is stated too
+# The worst run's loss or time without answers is stated if it exceeds the median by this factor, and a time by this.
+WORST_FACTOR, WORST_EXCESS_MS = 1.5, 500
+
+
+def has_less_throughput(harm: Harm) -> bool:
+    """Whether a harm cost a closed loop so much throughput that its phrase states the rates."""
+    return (harm.throughput_ops_s or 0) < LESS_THROUGHPUT * (harm.usual_throughput_ops_s or 0)
+
+
+def is_about_throughput(harm: Harm) -> bool:
+    return harm.kind == "slow" and has_less_throughput(harm)
+
+
+def is_stated_as_count(harm: Harm) -> bool:
+    """Whether a phrase gives the number of harmed requests instead of their share.
+
+    In a closed loop, the share is one of the clients' time, and would be misread as a share of their requests.
+    """
+    is_closed_loop = harm.throughput_ops_s is not None
+    return harm.count < FEW or is_closed_loop
+
+
+def states_longest_burst(outage: Harm) -> bool:
+    """Whether answers came in between, so that the longest span of an outage is stated beside its length."""
+    return outage.bursts > 1 and outage.longest_burst_ms < NEARLY_ALL * (outage.length_ms or 0)
+
+
+def states_latencies(slow: Shown) -> bool:
+    """Whether the slowest answer is stated. It is not if all that the users noticed is less throughput."""
+    return not all(has_less_throughput(clause) for clause in slow.clauses)
+
+
+def stated_median_ms(slow: Shown) -> float | None:
+    """The median latency of the slow answers, if the slowest is far above it."""
+    first = slow.harm
+    if first.wait_ms and not is_stated_as_count(first) and slow.longest_wait_ms >= FAR_LONGER * first.wait_ms:
+        return first.wait_ms
+    return None
+
+
+def worst_outage(outage: Shown) -> Harm | None:
+    """The time without answers of the worst run, if that is far longer than the median."""
+    worst = max((in_run.harm for in_run in outage.by_run), key=lambda harm: harm.length_ms or 0)
+    worst_ms, median_ms = worst.length_ms or 0, outage.harm.length_ms or 0
+    return worst if worst_ms >= max(WORST_FACTOR * median_ms, median_ms + WORST_EXCESS_MS) else None
+
+
+def worst_failures(failures: Shown) -> int | None:
+    """The failed requests of the worst run, if they are far more than the median."""
+    most_failed = max(in_run.total for in_run in failures.by_run)
+    return most_failed if most_failed >= 2 * failures.total + FEW else None
+
+
+def worst_loss(loss: Shown) -> RunTopic | None:
+    """The loss or doubling of the worst run, if that is far more than the median."""
+    worst = max(loss.by_run, key=lambda in_run: in_run.harm.count)
+    return worst if worst.harm.count >= WORST_FACTOR * loss.harm.count else None

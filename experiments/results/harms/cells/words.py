@@ -1,0 +1,264 @@
+"""The parts of phrases that all views share: users, lengths of time and latencies in words.
+
+A `UserGroup` is the users who call one function of a workload from one region. `everyone` is all groups of a run.
+"""
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.measure.over_seeds import AT_LEAST, UNDER
+from splitbrain.experiments.results.harms.cells.user_names import requests_text, short_regions
+from splitbrain.experiments.results.store.harms import DELIVERY, Harm, Impact
+from splitbrain.experiments.results.store.summary import StepRecord
+from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.text.short_amounts import digits, short_amount
+
+FEW = 5  # a phrase only counts fewer requests than this, since their share or length would mean little
+APART = 1.5  # if one latency is so many times another, a phrase gives both
+MOST_NAMED = 3  # a longer list of names is cut short
+
+
+class Whom(NamedTuple):
+    """Some users in words: which requests they send, and where. A field is empty if it would exclude nobody."""
+
+    requests: str  # `reads`, `reports requests`, `reads of reports`
+    where: str  # `in eu`, `in all but eu`
+
+    @property
+    def as_receivers(self) -> str:
+        """The words that follow `no answers`, such as `to writes in eu`."""
+        if not self.requests:
+            return self.where
+        return spaced(f"to {self.requests}", self.where)
+
+    @property
+    def after_noun(self) -> str:
+        """The words that follow a noun like `outage`, such as `of writes in eu`."""
+        if not self.requests:
+            return self.where
+        return spaced(f"of {self.requests}", self.where)
+
+
+def spaced(*parts: str) -> str:
+    """Joins the parts that are not empty with spaces."""
+    return " ".join([part for part in parts if part])
+
+
+def some(names: Sequence[str], joint: str = "and") -> str:
+    """Lists names as in a sentence: `a, b and c`, or `a, b and 4 more` if they are too many."""
+    if not names:
+        return ""
+    if len(names) == 1:
+        return names[0]
+    if len(names) > MOST_NAMED:
+        listed = names[: MOST_NAMED - 1]
+        last = f"{len(names) - len(listed)} more"
+    else:
+        listed = names[:-1]
+        last = names[-1]
+    return f"{', '.join(listed)} {joint} {last}"
+
+
+def length_text(length_ms: float) -> str:
+    """A rounded length of time: `60 ms`, `0.3 s`, `2 s`, `11 s`."""
+    if length_ms < 95:  # from here on, it rounds to 0.1 s
+        return f"{max(1, length_ms):.0f} ms"
+    length_s = length_ms / 1e3
+    if length_ms < 9_950:  # from here on, it rounds to 10 s
+        return f"{length_s:.1f}".removesuffix(".0") + " s"
+    return f"{length_s:,.0f} s"
+
+
+def lengths_text(times: Harm) -> str:
+    """How long a harm lasted: `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
+    length = length_text(times.length_ms or 0)
+    text = f"in {times.bursts:,} bursts, {length} in all" if times.bursts > 1 else f"for {length}"
+    if times.lasts_to_end:
+        text += ", to the end"
+    return text
+
+
+def latency_text(latency_ms: float) -> str:
+    """A latency as the tables of metrics print it: `180 ms`, `1.4 s`."""
+    return short_amount(latency_ms, "ms")
+
+
+def rate_text(rate_ops_s: float | None) -> str:
+    return f"{digits(rate_ops_s or 0)}/s"
+
+
+def range_text(latencies_ms: Sequence[float], *, has_lag: bool = False) -> str:
+    """The range of some latencies, `180 to 400 ms`; or only the highest, `1.4 s`, if they are close.
+
+    With `has_lag`, some are mostly due to the machine's lag, so that only a bound is known: `under 400 ms`.
+    """
+    highest = latency_text(max(latencies_ms))
+    if has_lag:
+        return f"{UNDER} {highest}"
+    if not are_apart(latencies_ms):
+        return highest
+    unit = highest.split()[-1]
+    lowest = latency_text(min(latencies_ms)).removesuffix(f" {unit}")
+    return f"{lowest} to {highest}"
+
+
+def are_apart(latencies_ms: Sequence[float]) -> bool:
+    return max(latencies_ms) >= APART * min(latencies_ms)
+
+
+def is_patchwork(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> bool:
+    """Whether some users can't be named as "these requests in those regions", which makes their name long.
+
+    An example is the writers in eu together with the readers everywhere.
+    """
+    regions = {group.region for group in users}
+    return any(group.region in regions and group not in users for group in _callers(users, everyone))
+
+
+def _callers(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> list[UserGroup]:
+    """The groups, in any region, that have one of the workloads and one of the functions of these users."""
+    workloads = {group.workload for group in users}
+    functions = {group.function for group in users}
+    return [group for group in everyone if group.workload in workloads and group.function in functions]
+
+
+def whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun: str = "requests") -> Whom:
+    """The words that tell exactly these users from everyone else, such as `writes` and `in eu`.
+
+    `noun` follows the name of a workload that would stand alone: `reports requests`.
+    """
+    if is_patchwork(users, everyone):
+        names = [spaced(*whom(part, everyone, noun=noun)) for part in simple_parts(users, everyone)]
+        return Whom(" and ".join(names), where="")
+    regions = _which_regions(users, everyone)
+    return Whom(_which_requests(users, everyone, noun), f"in {regions}" if regions else "")
+
+
+def or_elsewhere(named: Whom, others: Iterable[Collection[UserGroup]], everyone: Collection[UserGroup]) -> Whom:
+    """Some users, and the regions that other seeds have in their place: `in eu or us`."""
+    regions = sorted({_which_regions(users, everyone) for users in others} - {""})
+    if len(regions) >= MOST_NAMED:
+        regions = ["elsewhere"]
+    return named._replace(where=spaced(named.where, *(f"or {name}" for name in regions)))
+
+
+def short_whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun: str = "requests") -> str:
+    """Some users in the fewest words: `eu writes`, `reports`. The name never ends in `noun`, which is as in `whom`."""
+    if not is_patchwork(users, everyone):
+        return spaced(_which_regions(users, everyone), _which_requests(users, everyone, noun=""))
+    parts = simple_parts(users, everyone)
+    names = [spaced(*whom(part, everyone, noun=noun)) for part in parts]
+    if not _which_regions(parts[-1], everyone):
+        names[-1] = _which_requests(parts[-1], everyone, noun="")
+    return " and ".join(names)
+
+
+def _which_requests(users: Collection[UserGroup], everyone: Collection[UserGroup], noun: str) -> str:
+    """Names the functions and the workloads of some users, each only if the run has others: `reads of reports`."""
+    workloads = sorted({group.workload for group in users})
+    functions = sorted({group.function for group in users})
+    workload_groups = [group for group in everyone if group.workload in workloads]
+    # No client sends deliveries, so the functions need no names if only the deliveries are left out.
+    has_other_functions = any(group.function not in (*functions, DELIVERY) for group in workload_groups)
+    has_other_workloads = 0 < len(workload_groups) < len(everyone)
+
+    function_names = ""
+    if has_other_functions:
+        function_names = "/".join(requests_text(function) for function in functions)
+    if not has_other_workloads:
+        return function_names
+    if function_names:
+        return f"{function_names} of {some(workloads)}"
+    return spaced(some(workloads), noun)
+
+
+def simple_parts(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> list[list[UserGroup]]:
+    """Splits a patchwork of users into parts that each have a simple name, such as `writes in eu` and `reads`."""
+    groups_by_function: dict[tuple[str, str], list[UserGroup]] = {}
+    for group in sorted(users):
+        groups_by_function.setdefault((group.workload, group.function), []).append(group)
+
+    # The functions of a workload that have the same regions make one part.
+    parts: dict[tuple[str, frozenset[str]], list[UserGroup]] = {}
+    for (workload, _), groups in groups_by_function.items():
+        regions = frozenset(group.region for group in groups)
+        parts.setdefault((workload, regions), []).extend(groups)
+
+    # Parts with a region come first, since `reads and writes in eu` would put the reads in eu too.
+    return sorted(parts.values(), key=lambda part: not _which_regions(part, everyone))
+
+
+def _which_regions(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> str:
+    """The shorter of `eu, us` and `all but ap`; empty if these are all the regions that send such requests."""
+    regions = {group.region for group in users}
+    all_regions = {group.region for group in _callers(users, everyone)}
+    other_regions = all_regions - regions
+    if not other_regions:
+        return ""
+    by_inclusion = short_regions(regions, all_regions)
+    by_exclusion = f"all but {short_regions(other_regions, all_regions)}"
+    return min(by_inclusion, by_exclusion, key=len)
+
+
+def untested_note(steps: Sequence[StepRecord]) -> str:
+    """A footnote on why some steps of a schedule were not tested, and what to add to the file.
+
+    Of the steps with the same outcome and remedy, it describes the first and counts the others.
+    """
+    steps_by_reason: dict[tuple[str, str], list[StepRecord]] = {}
+    for step in steps:
+        steps_by_reason.setdefault((step.outcome, step.remedy), []).append(step)
+    texts = []
+    for first, *others in steps_by_reason.values():
+        text = first.text
+        if others:
+            text += f" (and {counted(len(others), 'more step')})"
+        texts.append(text)
+    return short_lists(". Also, ".join(texts))
+
+
+def usual_wait_texts(impact: Impact) -> list[str]:
+    """The median latencies without faults, from the fastest region to the slowest: `answers in 2 to 180 ms`.
+
+    If a few kinds of requests differ much, each gets its own text: `reads in 2 ms`, `writes in 70 to 180 ms`.
+    """
+    waits_ms, users_by_name = dict(impact.usual_waits_ms), usual_users_by_name(impact)
+    if not waits_ms:
+        return []
+    fastest_ms = [min(waits_ms[group] for group in users) for users in users_by_name.values()]
+    slowest_ms = [max(waits_ms[group] for group in users) for users in users_by_name.values()]
+    kinds_differ = are_apart(fastest_ms) or are_apart(slowest_ms)
+    if kinds_differ and len(users_by_name) <= MOST_NAMED:
+        return [f"{name} in {usual_range_text(impact, users)}" for name, users in users_by_name.items()]
+    return [f"answers in {usual_range_text(impact, waits_ms)}"]
+
+
+def usual_users_by_name(impact: Impact) -> dict[str, list[UserGroup]]:
+    """The groups with a usual latency, by their workload if the run has several, or else by their function."""
+    has_several_workloads = _has_several_workloads(impact)
+    users_by_name: dict[str, list[UserGroup]] = {}
+    for group, _ in impact.usual_waits_ms:
+        is_named_by_workload = has_several_workloads and group.function != DELIVERY
+        name = group.workload if is_named_by_workload else requests_text(group.function)
+        users_by_name.setdefault(name, []).append(group)
+    return users_by_name
+
+
+def usual_range_text(impact: Impact, users: Collection[UserGroup]) -> str:
+    """The `range_text` of some users' usual latencies."""
+    waits_ms = [wait_ms for group, wait_ms in impact.usual_waits_ms if group in users]
+    return range_text(waits_ms, has_lag=impact.is_lagging(users))
+
+
+def usual_throughput_texts(impact: Impact) -> Iterator[str]:
+    """The throughput without faults of each workload that is a closed loop: `throughput 96/s`."""
+    for workload, rate_ops_s in impact.usual_throughputs_ops_s.items():
+        subject = f"throughput of {workload}" if _has_several_workloads(impact) else "throughput"
+        has_lag = any(group.workload == workload for group in impact.lagging_users)
+        yield spaced(subject, AT_LEAST if has_lag else "", rate_text(rate_ops_s))
+
+
+def _has_several_workloads(impact: Impact) -> bool:
+    return len({group.workload for group in impact.users}) > 1

@@ -1,0 +1,55 @@
+"""Keeps the evidence of a run in its folder.
+
+A table measures each of its runs against the calm one whenever it is shown. Reading this file takes a fiftieth of the
+time of reading the record, from which it can always be made again.
+"""
+
+import zlib
+from pathlib import Path
+
+import msgspec
+import numpy as np
+
+from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestRows
+from splitbrain.experiments.results.store.folder import EVIDENCE
+
+VERSION = 6  # a file of another version is ignored
+_WITH_LESS_ON_LOSSES = (4, 5)  # except for these, which are as good for a run that lost nothing
+_COLUMN = np.dtype("<i8")
+
+
+class _File(msgspec.Struct, frozen=True):
+    version: int
+    facts: Facts
+    rows: bytes
+
+
+def write_evidence(folder: Path, evidence: Evidence) -> None:
+    """Raises OSError."""
+    write_atomically(folder / EVIDENCE, packed(evidence))
+
+
+def read_evidence(folder: Path) -> Evidence | None:
+    """None if the folder has no intact file of this version."""
+    try:
+        return unpacked((folder / EVIDENCE).read_bytes())
+    except OSError:
+        return None
+
+
+def packed(evidence: Evidence) -> bytes:
+    """The content of the file."""
+    stored = _File(VERSION, evidence.facts, np.array(evidence.rows, _COLUMN).tobytes())
+    return zlib.compress(msgspec.msgpack.encode(stored, order="deterministic"), 1)
+
+
+def unpacked(content: bytes) -> Evidence | None:
+    """None if the content is damaged, or of another version."""
+    try:
+        stored = msgspec.msgpack.decode(zlib.decompress(content), type=_File)
+        rows = RequestRows._make(np.frombuffer(stored.rows, _COLUMN).reshape(len(RequestRows._fields), -1))
+    except (ValueError, zlib.error, msgspec.DecodeError):
+        return None
+    is_as_good = stored.version in _WITH_LESS_ON_LOSSES and not stored.facts.losses
+    return Evidence(stored.facts, rows) if stored.version == VERSION or is_as_good else None

@@ -1,0 +1,131 @@
+"""How much of each request's wait the machine's lag can explain, from what the hosts of a run on Ray have reported.
+
+The record does not show which hosts a request needed, so it gets the lag of the host that had most during its wait.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby, pairwise
+
+import numpy as np
+from msgspec.structs import replace
+from numpy.typing import NDArray
+
+from splitbrain.cluster.journal import HostLag
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.metrics.phases import phases_in
+from splitbrain.experiments.measure.recording import Recording, of_kinds
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
+from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Column, Evidence, RequestRows
+from splitbrain.experiments.results.harms.evidence.lag_effect import lag_factors, lag_margin_ns, nears_timeout
+from splitbrain.experiments.results.harms.evidence.spans import union, without
+from splitbrain.experiments.results.store.harms import Outage
+from splitbrain.experiments.results.store.lag import WAKE_UPS
+
+Samples = NDArray[np.int64]  # (samples, 3), in order: a begin, an end and the lag between them, in ns
+
+STALL_NS = 50_000_000  # a third of Raft's shortest election timeout; a shorter lag makes no timeout expire
+ELECTION_NS = 1_000_000_000  # enough for a few split votes
+
+
+def with_lag(run: Evidence, plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Evidence:
+    """The evidence with each row's `lag_ns` and its effect, and without the outages that a stall has begun."""
+    hosts = _samples_by_host(recording)
+    if not hosts or not len(run.rows.sizes):
+        return run
+    before_wait = before_final_wait(recording)
+    stalls = union(stall for samples in hosts for stall in _stalls(samples))
+    services = states_of(plan, before_wait).values()
+    elections = union(span for states in services for span in _elections_after(stalls, states))
+    rows = run.rows._replace(lag_ns=_lag_of_requests(run, hosts, stalls=stalls, elections=elections))
+    facts = replace(
+        run.facts,
+        outages=tuple(outage for outage in run.facts.outages if not _begins_in(elections, outage)),
+        lag_factors=lag_factors(Evidence(run.facts, rows), metrics, phases_in(before_wait)),
+        lag_margin_ms=lag_margin_ns(rows, stalls, elections) / 1e6,
+        lag_nears_timeout=nears_timeout(plan, metrics),
+    )
+    return Evidence(facts, rows)
+
+
+def _lag_of_requests(
+    run: Evidence, hosts: Sequence[Samples], *, stalls: Sequence[Span], elections: Sequence[Span]
+) -> Column:
+    facts, rows = run
+    lag_ns = np.max([_lag_during(samples, rows) for samples in hosts], axis=0)
+    # A failure needs a timeout, the request's own or one that a stall has made expire.
+    has_failed = (rows.answered < rows.sizes) | (run.refusals() > 0)
+    lag_ns[has_failed & (lag_ns < STALL_NS // 2)] = 0
+    lag_ns = np.maximum(lag_ns, _time_in(stalls, rows))
+    # If a fault explains a request's wait, the lag is not blamed for it.
+    is_of_fault = np.array([cause is not None and cause.kind != "saturated" for cause in facts.causes])
+    lag_ns[is_of_fault[rows.causes]] = 0
+    return np.where(_time_in(elections, rows) > 0, rows.waits_ns, lag_ns)
+
+
+def _samples_by_host(recording: Recording) -> list[Samples]:
+    samples: dict[str, list[tuple[int, int, int]]] = defaultdict(list)
+    for observed in of_kinds(recording.events, HostLag):
+        assert isinstance(observed.event, HostLag)
+        for begin_ns, end_ns, lag_ns in observed.event.samples:
+            samples[observed.event.host].append((observed.time_ns + begin_ns, observed.time_ns + end_ns, lag_ns))
+    return [np.array(sorted(host_samples), np.int64) for host_samples in samples.values()]
+
+
+def _lag_during(samples: Samples, rows: RequestRows) -> Column:
+    """One host's lag during each row's wait. It may lie anywhere in its sample, so as much counts as fits."""
+    begins_ns, ends_ns, lags_ns = samples.T
+    firsts = ends_ns.searchsorted(rows.due_ns, "right")
+    stops = begins_ns.searchsorted(rows.ended_ns)
+    lag_ns = np.zeros(len(firsts), np.int64)
+    for row in np.flatnonzero(firsts < stops).tolist():
+        during = slice(firsts[row], stops[row])
+        shared_ns = ends_ns[during].clip(max=rows.ended_ns[row]) - begins_ns[during].clip(min=rows.due_ns[row])
+        parts_ns = np.minimum(shared_ns, lags_ns[during])
+        lag_ns[row] = min(parts_ns.sum(), WAKE_UPS * parts_ns.max())
+    return lag_ns
+
+
+def _stalls(samples: Samples) -> Iterator[Span]:
+    """The times in which a host hardly ran, each with as long again to catch up."""
+    _, _, lags_ns = samples.T
+    for begin_ns, end_ns, lag_ns in samples[lags_ns >= STALL_NS].tolist():
+        if 2 * lag_ns >= end_ns - begin_ns:
+            yield Span(begin_ns, end_ns + lag_ns)
+
+
+def _elections_after(stalls: Sequence[Span], states: Sequence[ServiceState]) -> Iterator[Span]:
+    """The times without a leader that began with a stall, that no fault explains, and that ended soon after one."""
+    recoveries = [Span(stall.begin_ns, stall.end_ns + ELECTION_NS) for stall in stalls]
+    periods = [list(period) for _, period in groupby(states, key=lambda state: "no_leader" in state.lacks)]
+    for before, during in pairwise(periods):
+        if "no_leader" not in during[0].lacks:
+            continue
+        span = Span(during[0].span.begin_ns, during[-1].span.end_ns)
+        is_undisturbed = all(before[-1].condition.includes(state.condition) for state in during)
+        follows_stall = any(stall.begin_ns <= span.begin_ns < stall.end_ns + SLACK_NS for stall in stalls)
+        if is_undisturbed and follows_stall and not without(span, recoveries):
+            yield span
+
+
+def _time_in(spans: Sequence[Span], rows: RequestRows) -> Column:
+    """How much of each row's wait lay in some spans, which are in order and apart."""
+    if not spans:
+        return np.zeros(len(rows.sizes), np.int64)
+    edges_ns = np.ravel(spans)
+    totals_ns = []  # for each edge, the spans' total time before it
+    total_ns = 0
+    for span in spans:
+        totals_ns.append(total_ns)
+        total_ns += span.end_ns - span.begin_ns
+        totals_ns.append(total_ns)
+    within_ns = np.interp(rows.ended_ns, edges_ns, totals_ns) - np.interp(rows.due_ns, edges_ns, totals_ns)
+    return np.asarray(np.rint(within_ns), np.int64)
+
+
+def _begins_in(spans: Sequence[Span], outage: Outage) -> bool:
+    begin_ms, _ = outage.spans_ms[0]
+    begin_ns = round(begin_ms * 1e6)
+    return any(span.begin_ns <= begin_ns < span.end_ns for span in spans)

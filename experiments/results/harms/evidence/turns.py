@@ -1,0 +1,291 @@
+"""Divides a run's time among the rows of its table: one row for each step, or for the steps that begin together.
+
+A *step* is an entry of the schedule, and a *fault* is one injection of it. A fault is *in force* until it is healed.
+A *batch* is the faults that began together.
+
+A row's *turn* lasts from one of its batches until the next step begins, so a step that repeats has several turns. If a
+row's faults are healed and an earlier fault is healed after them, that heal begins another turn of the earlier row.
+
+In real time, injections and heals take a while, and users may feel either from its start. So a turn begins when its
+injection or its heal begins, though a fault is in force until its heal has ended.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.windows import FaultSpan
+from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Planned
+from splitbrain.experiments.results.harms.evidence.spans import union
+from splitbrain.experiments.results.store.harms import MOST_STEP_ROWS, NO_ROW, InjectedStep, StepRow
+
+TOGETHER_NS = 10_000_000  # faults that begin within this time are one batch
+PLANNED_TOGETHER_NS = 1_000_000_000  # the same for faults planned for one time, since one can hold up the next
+MOST_LABELS = 50  # a timeline has the titles of no more faults than this
+
+_Batch: TypeAlias = list[FaultSpan]
+
+
+class Turn(NamedTuple):
+    """A time that belongs to one row."""
+
+    row: int  # counts from 1
+    span: Span
+    is_of_heal: bool = False  # a heal began it, not an injection
+
+
+class RowTurns:
+    """The rows and the turns of one run."""
+
+    def __init__(self, faults: Sequence[FaultSpan], planned: Mapping[str, Planned], end_ns: int) -> None:
+        """`faults` are in order of time. `planned` has their places in the schedule, by their labels."""
+        self._end_ns = end_ns
+        faults = [_with_command_as_moment(fault, planned.get(fault.label), end_ns) for fault in faults]
+        self._step_keys = _step_keys(faults, planned)
+        batches = _batches(faults, planned)
+        self._batches_by_row = dict(enumerate(_grouped_into_rows(batches, self._step_keys), start=1))
+        self.numbers = list(self._batches_by_row)
+
+        # For each row: when any of its faults was in force, and when any of its intermittent faults was.
+        self._in_force: dict[int, list[Span]] = {}
+        self._intermittent: dict[int, list[Span]] = {}
+        intermittent_labels = {label for label, place in planned.items() if place.is_intermittent}
+        for row in self.numbers:
+            row_faults = self.faults_of(row)
+            self._in_force[row] = union(fault.span for fault in row_faults)
+            self._intermittent[row] = union(fault.span for fault in row_faults if fault.label in intermittent_labels)
+
+        self._heal_took_ns = _heal_lengths_ns(faults, planned)
+        self.all = self._turns()
+        self._turn_begins_ns = [turn.span.begin_ns for turn in self.all]
+        self._changes_ns = self._all_changes_ns(faults, batches)
+
+    def at(self, at_ns: float) -> Turn:
+        """The turn at some time. Before the first fault, it is the first turn."""
+        if not self.all:
+            return Turn(NO_ROW, Span(0, self._end_ns))
+        return self.all[self._turn_index(at_ns)]
+
+    def during(self, span: Span) -> list[Turn]:
+        """The turns that overlap a span."""
+        first = self._turn_index(span.begin_ns)
+        stop = bisect_left(self._turn_begins_ns, span.end_ns)
+        return self.all[first:stop]
+
+    def changes_ns(self, span: Span) -> list[int]:
+        """The times inside a span at which a harm may begin: further injections, and heals after the first turn."""
+        first = bisect_right(self._changes_ns, span.begin_ns)
+        stop = bisect_left(self._changes_ns, span.end_ns)
+        return self._changes_ns[first:stop]
+
+    def faults_of(self, row: int) -> list[FaultSpan]:
+        return [fault for batch in self._batches_by_row.get(row, ()) for fault in batch]
+
+    def last_in_force(self, row: int, at_ns: int) -> Span | None:
+        """The latest span in which a row's faults were in force, of those that have begun by some time.
+
+        It is None if the faults are momentary, or have not begun.
+        """
+        return _last_begun(self._in_force.get(row, ()), at_ns)
+
+    def is_in_force(self, row: int, at_ns: int) -> bool:
+        span = self.last_in_force(row, at_ns)
+        return span is not None and at_ns < span.end_ns
+
+    def is_intermittent(self, row: int, at_ns: int) -> bool:
+        """Whether the row has a fault in force that strikes only now and then, such as a lossy link."""
+        return _covers_all(self._intermittent.get(row, ()), [at_ns])
+
+    def is_healed(self, row: int, at_ns: int) -> bool:
+        """Whether a row's faults have ended. A momentary step, such as the removal of a server, is never healed."""
+        span = self.last_in_force(row, at_ns)
+        return span is not None and span.end_ns <= at_ns
+
+    def last_healed(self, span: Span) -> int:
+        """The row whose faults were the last to be healed in a span; NO_ROW if none were."""
+        until_ns = min(span.end_ns, self._end_ns)
+        rows_by_heal_ns = {}
+        for row in self.numbers:
+            in_force = self.last_in_force(row, span.end_ns)
+            if in_force and span.begin_ns <= in_force.end_ns and self._heal_begin_ns(in_force) < until_ns:
+                rows_by_heal_ns[in_force.end_ns] = row
+        if not rows_by_heal_ns:
+            return NO_ROW
+        return rows_by_heal_ns[max(rows_by_heal_ns)]
+
+    def rows(self) -> tuple[StepRow, ...]:
+        """The rows as a summary stores them, in the order of their numbers."""
+        spans_by_step = {}
+        for key, faults in self._faults_by_step(list(self._step_keys)).items():
+            spans_by_step[key] = union(fault.span for fault in faults)
+
+        rows = []
+        for row, batches in self._batches_by_row.items():
+            faults_by_step = self._faults_by_step(self.faults_of(row))
+            begins_ns = [_begin_ns(batch) for batch in batches]
+            # The step of another row counts as in force only if it was so whenever a batch of this row began.
+            other_steps = [key for key in spans_by_step if key not in faults_by_step]
+            in_force = [key for key in other_steps if _covers_all(spans_by_step[key], begins_ns)]
+            steps = [_injected_step(key, faults) for key, faults in faults_by_step.items()]
+            rows.append(StepRow(steps=tuple(steps), in_force=tuple(in_force), begin_ms=begins_ns[0] / 1e6))
+        return tuple(rows)
+
+    def _faults_by_step(self, faults: Sequence[FaultSpan]) -> dict[str, list[FaultSpan]]:
+        faults_by_step: dict[str, list[FaultSpan]] = {}
+        for fault in faults:
+            faults_by_step.setdefault(self._step_keys[fault], []).append(fault)
+        return faults_by_step
+
+    def _heal_begin_ns(self, in_force: Span) -> int:
+        """When the heal began that ends a span."""
+        return in_force.end_ns - self._heal_took_ns.get(in_force.end_ns, 0)
+
+    def _turn_index(self, at_ns: float) -> int:
+        """The index of the last turn that has begun by some time, or 0 if none has."""
+        return max(0, bisect_right(self._turn_begins_ns, at_ns) - 1)
+
+    def _turns(self) -> list[Turn]:
+        """All turns in order of time. Each ends where the next begins."""
+        turns: list[Turn] = []
+        for turn in self._possible_turns():
+            if not turns:
+                turns.append(turn)
+            elif self._takes_over(turn, turns[-1]):
+                current = turns[-1]
+                turns[-1] = current._replace(span=Span(current.span.begin_ns, turn.span.begin_ns))
+                turns.append(turn)
+        return turns
+
+    def _possible_turns(self) -> list[Turn]:
+        """A turn from each batch and each heal to the end of the run, in order. At the same time, heals come last."""
+        turns = []
+        for row, batches in self._batches_by_row.items():
+            for batch in batches:
+                turns.append(Turn(row, Span(_begin_ns(batch), self._end_ns)))
+            for in_force in self._in_force[row]:
+                if _has_length(in_force) and in_force.end_ns < self._end_ns:
+                    turns.append(Turn(row, Span(self._heal_begin_ns(in_force), self._end_ns), is_of_heal=True))
+        return sorted(turns, key=lambda turn: (turn.span.begin_ns, turn.is_of_heal))
+
+    def _takes_over(self, turn: Turn, current: Turn) -> bool:
+        """Whether a possible turn ends the current one. A heal does so only if the current row was healed before."""
+        if turn.row == current.row:
+            return False
+        if turn.is_of_heal:
+            return self.is_healed(current.row, turn.span.begin_ns - SLACK_NS)
+        return True
+
+    def _all_changes_ns(self, faults: Sequence[FaultSpan], batches: Sequence[_Batch]) -> list[int]:
+        """When each batch but the first began, and when each fault was healed after the first turn, in order."""
+        first_turn_end_ns = self.all[0].span.end_ns if self.all else self._end_ns
+        changes_ns = {_begin_ns(batch) for batch in batches[1:]}
+        for fault in faults:
+            if _has_length(fault.span) and fault.span.end_ns >= first_turn_end_ns:
+                changes_ns.add(self._heal_begin_ns(fault.span))
+        return sorted(changes_ns)
+
+
+def _with_command_as_moment(fault: FaultSpan, place: Planned | None, end_ns: int) -> FaultSpan:
+    """Gives an operator's command that is never undone a length of 0, since it does not stay in force like a fault."""
+    if place and place.is_command and fault.span.end_ns >= end_ns:
+        return fault._replace(span=Span(fault.span.begin_ns, fault.span.begin_ns))
+    return fault
+
+
+def _heal_lengths_ns(faults: Sequence[FaultSpan], planned: Mapping[str, Planned]) -> dict[int, int]:
+    """How long each heal took, by the time at which it ended."""
+    return {fault.span.end_ns: planned[fault.label].heal_took_ns for fault in faults if fault.label in planned}
+
+
+def _step_keys(faults: Sequence[FaultSpan], planned: Mapping[str, Planned]) -> dict[FaultSpan, str]:
+    """For each fault, the key of its step, which the repetitions of that step share.
+
+    If a schedule has too many steps for a table, all steps of one name count as repetitions of one.
+    """
+    keys = {}
+    for fault in faults:
+        place = planned.get(fault.label)
+        keys[fault] = place.key if place and place.key else fault.step
+    if len(set(keys.values())) > MOST_STEP_ROWS:
+        return {fault: fault.step for fault in faults}
+    return keys
+
+
+def _batches(faults: Sequence[FaultSpan], planned: Mapping[str, Planned]) -> list[_Batch]:
+    """Groups the faults that began together, in order of time."""
+
+    def are_together(first: FaultSpan, later: FaultSpan) -> bool:
+        apart_ns = later.span.begin_ns - first.span.begin_ns
+        first_place = planned.get(first.label)
+        later_place = planned.get(later.label)
+        if first_place and later_place and first_place.at_ns == later_place.at_ns:
+            return apart_ns <= PLANNED_TOGETHER_NS
+        return apart_ns <= TOGETHER_NS
+
+    batches: list[_Batch] = []
+    for fault in faults:
+        if batches and are_together(batches[-1][0], fault):
+            batches[-1].append(fault)
+        else:
+            batches.append([fault])
+    return batches
+
+
+def _grouped_into_rows(batches: Sequence[_Batch], step_keys: Mapping[FaultSpan, str]) -> list[list[_Batch]]:
+    """The batches of each row.
+
+    Steps that repeat share one row if they ever begin together. A batch with a step that comes only once has its own.
+    """
+    steps_of_batches = [frozenset(step_keys[fault] for fault in batch) for batch in batches]
+    batch_counts = Counter(key for steps in steps_of_batches for key in steps)
+
+    def all_repeat(steps: frozenset[str]) -> bool:
+        return all(batch_counts[key] > 1 for key in steps)
+
+    # Each step starts alone in a row. A batch of repeating steps merges the rows of all its steps.
+    row_steps_by_key = {key: frozenset([key]) for key in batch_counts}
+    for steps in dict.fromkeys(steps_of_batches):
+        if all_repeat(steps):
+            merged = frozenset().union(*(row_steps_by_key[key] for key in steps))
+            for key in merged:
+                row_steps_by_key[key] = merged
+
+    batches_by_row_steps: dict[frozenset[str], list[_Batch]] = {}
+    for batch, steps in zip(batches, steps_of_batches, strict=True):
+        any_key = min(steps)
+        row_steps = row_steps_by_key[any_key] if all_repeat(steps) else steps
+        batches_by_row_steps.setdefault(row_steps, []).append(batch)
+    return list(batches_by_row_steps.values())
+
+
+def _injected_step(key: str, faults: Sequence[FaultSpan]) -> InjectedStep:
+    labels = tuple(fault.label for fault in faults[:MOST_LABELS])
+    return InjectedStep(key, name=faults[0].step, labels=labels)
+
+
+def _begin_ns(batch: _Batch) -> int:
+    return batch[0].span.begin_ns
+
+
+def _has_length(span: Span) -> bool:
+    return span.begin_ns < span.end_ns
+
+
+def _last_begun(spans: Sequence[Span], at_ns: int) -> Span | None:
+    """The last of some ordered spans to have begun by a time; None if there is none, or if it is only a moment."""
+    begun_count = bisect_right(spans, at_ns, key=lambda span: span.begin_ns)
+    if begun_count == 0:
+        return None
+    span = spans[begun_count - 1]
+    return span if _has_length(span) else None
+
+
+def _covers_all(spans: Sequence[Span], times_ns: Sequence[int]) -> bool:
+    """Whether each of the times lies in one of some ordered spans, and not just before its end."""
+    for at_ns in times_ns:
+        span = _last_begun(spans, at_ns)
+        if span is None or span.end_ns <= at_ns + SLACK_NS:
+            return False
+    return True

@@ -1,0 +1,50 @@
+"""Counts *remnants*: values that a final read shows although a write had removed them.
+
+A replica that only lags returns such values too. So if the final reads of a run differ, a remnant is proven only if
+every server returns it.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.measure.checkers.final_state.carts import cart_outcomes
+from splitbrain.experiments.measure.checkers.final_state.write_anomalies import judge_siblings
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.harms.losses.items import Metrics, missing_of_keys
+from splitbrain.experiments.results.harms.losses.lost_writes import UNREADABLE
+from splitbrain.experiments.results.harms.losses.missing_writes import Lacked
+
+
+def proven_remnants(run: Recording, metrics: Metrics) -> dict[str, int]:
+    """For each metric that counts remnants: how many removals are missing from all final reads of their key."""
+    counts = {}
+    for name, (model, lacked) in _REMOVALS.items():
+        if metrics.get(name):
+            with suppress(*UNREADABLE):
+                fates = [fate for _, fate in missing_of_keys(run, model, lacked)]
+                counts[name] = min(fates.count("lost"), int(metrics[name]))
+    return counts
+
+
+def _lacked_deletes(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    return (finding.write for finding in judge_siblings([*writes, read]).resurrected)
+
+
+def _lacked_overwrites(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    return (finding.write for finding in judge_siblings([*writes, read]).false_siblings)
+
+
+def _lacked_cart_removals(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    outcomes = cart_outcomes([*writes, read])
+    returned = {item for _, item in outcomes.returned} if outcomes else set()
+    removals = (write for write in writes if write.function == "remove" and write.result is True)
+    return (removal for removal in removals if removal.value in returned)
+
+
+_REMOVALS: Mapping[str, tuple[str, Lacked]] = {
+    "resurrected": ("siblings", _lacked_deletes),
+    "siblings_false": ("siblings", _lacked_overwrites),
+    "items_returned": ("carts", _lacked_cart_removals),
+}
+"""For each such metric, the model of its workloads and the removals that a read lacks."""

@@ -1,0 +1,109 @@
+"""The *criteria* for which the search looks: what makes a request failed, refused, stale or slow.
+
+"Slow" depends on what the request's group gets without faults, and has several criteria, each with its own limit.
+"""
+
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.classes import classify
+from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Indexes, Mask, UserSet
+from splitbrain.experiments.results.harms.search.baseline import Baseline
+from splitbrain.experiments.results.harms.search.shortfalls import CLEARLY_LESS
+from splitbrain.experiments.results.harms.search.stretches import HarmTally
+from splitbrain.experiments.results.harms.search.throughput import Throughput
+from splitbrain.experiments.results.store.harms import Slot
+
+SLOW_FACTOR, SLOW_NS = 2, 1_000_000  # a slow request takes so many times its usual wait, and so much longer
+STALL_FACTOR = 10  # a stalled request takes so many times the longest usual wait,
+LONG_STALL_NS = 1_000_000_000  # or so much longer than that,
+STALL_NS = 100_000_000  # and in any case at least so long
+SLOWER_FACTOR = 1.2  # in a closed loop, so small a growth of the wait is a harm if it lowers the throughput
+
+
+class Marked(NamedTuple):
+    """For each row: its harmed requests, and those that could have been harmed."""
+
+    harmed: Column
+    judged: Column
+
+    def tally(self, rows: Indexes) -> HarmTally:
+        return HarmTally(int(self.harmed[rows].sum()), int(self.judged[rows].sum()))
+
+
+class Criterion(NamedTuple):
+    """A test of single requests. It applies to a run and to its calm run alike."""
+
+    slot: Slot
+    mark: Callable[[Evidence], Marked]
+    is_exact: bool = False  # no request meets it by chance, unless some do without faults
+    confirms: Callable[[UserSet, Span], bool] | None = None  # what else must hold where many requests meet it
+    limits_ns: tuple[float, ...] = ()  # for each of `Facts.users`, the latency from which an answer is slow
+    mark_signs: Callable[[Evidence], Marked] | None = None  # if more requests show the harm than `mark` counts
+
+    def signs(self, run: Evidence) -> Marked:
+        return (self.mark_signs or self.mark)(run)
+
+
+FAILED = Criterion("failed", lambda run: Marked(classify(run).failed, run.rows.sizes), is_exact=True)
+REFUSED = Criterion("refused", lambda run: Marked(classify(run).refused, run.rows.answered), is_exact=True)
+STALE = Criterion("stale", lambda run: Marked(classify(run).stale, run.rows.answered), is_exact=True)
+LATE = Criterion("slow", lambda run: Marked(classify(run).slow, run.rows.answered), is_exact=True)
+COUNTED = (FAILED, REFUSED, STALE)  # each request that meets one is in a harm, or is counted as usual
+
+
+def slow_from_ns(usual_ns: NDArray[np.float64]) -> NDArray[np.float64]:
+    """For each usual wait, the latency from which an answer is slow."""
+    return np.maximum(SLOW_FACTOR * usual_ns, usual_ns + SLOW_NS)
+
+
+def criteria_of(run: Evidence, baseline: Baseline) -> Iterator[Criterion]:
+    """The criteria for a run's harms. Of one kind, each looks at the requests that the earlier ones left."""
+    waits = baseline.waits
+    yield from COUNTED
+    # The median shows that fast requests became as slow as the slowest, and the tail that those became slower still.
+    for usual_ns in (waits.median_ns, waits.p99_ns):
+        yield _slower_than(slow_from_ns(usual_ns))
+    stall_ns = np.minimum(STALL_FACTOR * waits.longest_ns, waits.longest_ns + LONG_STALL_NS).clip(min=STALL_NS)
+    stalled = _slower_than(np.maximum(stall_ns, SLOW_FACTOR * waits.longest_ns))
+    yield stalled._replace(is_exact=True, mark_signs=None)
+    if run.facts.closed_loops:
+        slower = _slower_than(np.where(_are_closed(run), SLOWER_FACTOR * waits.median_ns, np.inf))
+        yield slower._replace(confirms=_has_less_throughput(run, baseline.usual))
+
+
+def _slower_than(limits_ns: NDArray[np.float64]) -> Criterion:
+    """The criterion that an answer, neither stale nor a refusal, took at least its group's limit."""
+
+    def mark(evidence: Evidence) -> Marked:
+        rows, classes = evidence.rows, classify(evidence)
+        fresh = classes.slow + classes.fine
+        return Marked(np.where(rows.waits_ns >= limits_ns[rows.users], fresh, 0), fresh)
+
+    def mark_signs(evidence: Evidence) -> Marked:
+        """A refusal that takes long holds up a closed loop like any other answer."""
+        rows = evidence.rows
+        closed_loop_refusals = np.where(_are_closed(evidence)[rows.users], evidence.refusals(), 0)
+        answers = mark(evidence).judged + closed_loop_refusals
+        return Marked(np.where(rows.waits_ns >= limits_ns[rows.users], answers, 0), answers)
+
+    return Criterion("slow", mark, limits_ns=tuple(limits_ns.tolist()), mark_signs=mark_signs)
+
+
+def _are_closed(run: Evidence) -> Mask:
+    """For each of `Facts.users`, whether it is of a closed loop."""
+    return np.array([run.facts.is_closed(frozenset([index])) for index in range(len(run.facts.users))], bool)
+
+
+def _has_less_throughput(run: Evidence, usual: Evidence) -> Callable[[UserSet, Span], bool]:
+    """A test of whether some users got clearly fewer answers a second in a span than they usually do."""
+    throughput, usual_throughput = Throughput(run), Throughput(usual)
+
+    def is_less(users: UserSet, span: Span) -> bool:
+        return throughput.ops_s(users, [span]) <= CLEARLY_LESS * (usual_throughput.overall_ops_s(users) or 0)
+
+    return is_less

@@ -1,0 +1,47 @@
+"""Finds the throughput that a closed loop lost outside its other harms, as when clients hang on after an outage."""
+
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence
+from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
+from splitbrain.experiments.results.harms.search.baseline import Baseline
+from splitbrain.experiments.results.harms.search.criteria import Criterion, Marked, slow_from_ns
+from splitbrain.experiments.results.harms.search.fragment import Fragment
+from splitbrain.experiments.results.harms.search.shortfalls import Shortfalls
+
+LEAST_NS = 2 * SLACK_NS  # a shorter time says nothing, since the edges of a harm are not exact
+
+
+def lost_throughput(run: Evidence, baseline: Baseline, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
+    """A slow fragment for each time in which clients still waited for the requests of another fragment.
+
+    The new fragments have no requests, since those are already counted in the given ones.
+    """
+    closed = [fragment for fragment in fragments if run.facts.is_closed(fragment.users) and fragment.slot != "stale"]
+    if not closed:
+        return
+    rows = run.rows
+    shortfalls = Shortfalls(run, baseline.usual)
+    is_hung = rows.waits_ns >= slow_from_ns(baseline.waits.p99_ns)[rows.users]
+    criterion = Criterion("slow", lambda _: Marked(np.where(is_hung, rows.sizes, 0), rows.sizes))
+    stated = list(closed)
+    for fragment in closed:
+        due = np.union1d(fragment.harmed, rows.of(fragment.users, fragment.span))
+        hung = rows.where(due[is_hung[due]])
+        if not len(hung.sizes):
+            continue
+        waiting = clipped(Span(int(hung.due_ns[0]), int(hung.ended_ns.max())), run.facts.span)
+        covered = (other.spans[0] for other in stated if fragment.users <= other.users)
+        for span in shortfalls.within(fragment.users, without(waiting, covered)):
+            if length_ns([span]) < LEAST_NS:
+                continue
+            felt_ns = span.begin_ns + SLACK_NS
+            turn = run.facts.turns.at(felt_ns)
+            is_of_earlier_turn = turn.span.end_ns <= fragment.felt_ns
+            row = turn.row if is_of_earlier_turn else fragment.row
+            shortfall = Fragment(criterion, fragment.users, spans=(span,), harmed=due[:0], felt_ns=felt_ns, row=row)
+            stated.append(shortfall)
+            yield shortfall

@@ -1,0 +1,99 @@
+"""Joins the fragments that the same users suffered in the same way in the same row, so that they become one harm.
+
+Fragments that only chance keeps apart become a *burst*, with one span that includes their gaps. Bursts in which about
+the same share of requests was harmed then become one fragment with several spans.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.gather import Evidence
+from splitbrain.experiments.results.harms.search.criteria import Marked
+from splitbrain.experiments.results.harms.search.fragment import Fragment
+from splitbrain.experiments.results.harms.search.spared import SPARED, named_users, tallies_of
+from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, evidence_of_more, is_gap_by_chance
+
+FADING = ("stale", "slow")  # they thin out as replicas or queues catch up, and remain one harm
+
+
+def joined(run: Evidence, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
+    """One fragment for each harm. Each of the given fragments has one span.
+
+    Those of different users stay apart: no share and length would hold for both.
+    """
+    alike: dict[object, list[Fragment]] = defaultdict(list)
+    for fragment in sorted(fragments, key=lambda fragment: fragment.spans):
+        alike[fragment.users, fragment.criterion, fragment.row, fragment.is_total].append(fragment)
+    marks = {criterion: criterion.mark(run) for criterion in {fragment.criterion for fragment in fragments}}
+    for parts in alike.values():
+        if parts[0].is_total:
+            yield _together(parts)
+            continue
+        marked = marks[parts[0].criterion]
+        bursts = _bursts(run, marked, parts, fragments)
+        if parts[0].slot in FADING:
+            harms = [_together(bursts)]
+        else:
+            harms = _by_share(bursts, [_tally(run, marked, burst) for burst in bursts])
+        for harm in harms:
+            tallies = tallies_of(run, marked, harm.harmed)
+            yield harm._replace(users=named_users(run.facts, harm.users, tallies))
+
+
+def _bursts(run: Evidence, marked: Marked, parts: Sequence[Fragment], everything: Sequence[Fragment]) -> list[Fragment]:
+    """Some alike fragments in order of time, with each gap closed across which their harm goes on."""
+
+    def goes_on(earlier: Fragment, later: Fragment) -> bool:
+        """Whether the gap between two fragments may be chance, and belongs to no other harm."""
+        gap = Span(earlier.span.end_ns, later.span.begin_ns)
+        in_gap = run.rows.of(later.users, gap)
+        both = _tally(run, marked, _together([earlier, later]))
+        if not is_gap_by_chance(both, int(run.rows.sizes[in_gap].sum())):
+            return False
+        if later.slot not in FADING and _differ(_tally(run, marked, earlier), _tally(run, marked, later)):
+            return False
+        if marked.harmed[in_gap].any():
+            return False
+        return not any(other.excludes(later.criterion, later.users) and gap.cut(*other.span) for other in everything)
+
+    bursts: list[Fragment] = []
+    for burst in parts:
+        while bursts and goes_on(bursts[-1], burst):
+            both = _together([bursts.pop(), burst])
+            burst = both._replace(spans=(both.span,))
+        bursts.append(burst)
+    return bursts
+
+
+def _tally(run: Evidence, marked: Marked, fragment: Fragment) -> HarmTally:
+    """How many of its users' requests were harmed in a fragment's spans, and how many could have been."""
+    return marked.tally(np.concatenate([run.rows.of(fragment.users, span) for span in fragment.spans]))
+
+
+def _by_share(bursts: Sequence[Fragment], tallies: Sequence[HarmTally]) -> list[Fragment]:
+    """Joins each burst to the largest whose share of harmed requests is like its own.
+
+    If all were joined, a long trickle would dilute the share of the others.
+    """
+    by_largest: dict[HarmTally, list[Fragment]] = defaultdict(list)
+    for index in sorted(range(len(bursts)), key=lambda index: -tallies[index].harmed):
+        tally = tallies[index]
+        alike = (largest for largest in by_largest if not _differ(largest, tally))
+        by_largest[next(alike, tally)].append(bursts[index])
+    return [_together(sorted(parts, key=lambda part: part.spans)) for parts in by_largest.values()]
+
+
+def _differ(*tallies: HarmTally) -> bool:
+    """Whether one of two spans has a far lower share. Its first request is no evidence, since it is always harmed."""
+    without_first = (HarmTally(max(0, harmed - 1), max(0, judged - 1)) for harmed, judged in tallies)
+    low, high = sorted(without_first, key=lambda tally: tally.share)
+    return low.share < SPARED * high.share and evidence_of_more(high, low) >= CLEAR
+
+
+def _together(parts: Sequence[Fragment]) -> Fragment:
+    """The first fragment, with the spans and the requests of all."""
+    spans = tuple(span for part in parts for span in part.spans)
+    return parts[0]._replace(spans=spans, harmed=np.concatenate([part.harmed for part in parts]))

@@ -1,0 +1,84 @@
+"""Finds the long times without answers that no single fragment shows, since several share their requests.
+
+A region can be without answers for ten seconds, while all users have failures at first, and then a short outage.
+"""
+
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence, Indexes, UserSet
+from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
+from splitbrain.experiments.results.harms.search.fragment import Fragment
+from splitbrain.experiments.results.harms.search.spared import divided
+from splitbrain.experiments.results.harms.search.total_outages import LONG_PAUSE_NS, Arrivals, are_failures_by_chance
+
+
+def long_pauses(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
+    """The *pauses* of each workload, region and function: total outages whose requests other fragments count.
+
+    The given fragments have their rows, and a pause takes the row of the one in which it began.
+    """
+    harms = [fragment for fragment in fragments if fragment.slot in ("failed", "slow")]
+    outages = [fragment for fragment in harms if fragment.is_total]
+    pauses: list[Fragment] = []
+    for users in _nameable_users(run):
+        harms_of_users = [fragment for fragment in harms if fragment.users & users]
+        if not harms_of_users:
+            continue
+        for span in Arrivals(run, run.rows.sizes, users).long_pauses(run.facts.span):
+            during = [fragment for fragment in harms_of_users if span.cut(*fragment.span)]
+            if during and not _is_stated(users, span, [*outages, *pauses]) and not _is_chance(run, users, span, during):
+                first = _fragment_at_beginning(span, during)
+                felt_ns = max(span.begin_ns + SLACK_NS, first.felt_ns)
+                pause = first._replace(users=users, spans=(span,), harmed=first.harmed[:0], felt_ns=felt_ns)
+                pauses.append(pause._replace(is_total=True))
+    return pauses
+
+
+def _nameable_users(run: Evidence) -> Iterator[UserSet]:
+    """The sets of users that have a short name: each workload, and each of its regions and functions."""
+    for users in run.facts.workloads():
+        yield from dict.fromkeys((users, *divided(run.facts, users, "region"), *divided(run.facts, users, "function")))
+
+
+def _is_stated(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool:
+    """Whether known outages cover nearly all of a pause, for each of its users.
+
+    They need not cover all of it, since fewer users always wait a little longer for their next answer than all do.
+    """
+    during = [outage for outage in outages if pause.cut(*outage.span)]
+    for group in users:
+        stated = union(outage.span for outage in during if group in outage.users)
+        covered_ns = max((pause.cut(*span) for span in stated), default=0)
+        if length_ns([pause]) - covered_ns >= LONG_PAUSE_NS:
+            return False
+    return True
+
+
+def _is_chance(run: Evidence, users: UserSet, pause: Span, during: Sequence[Fragment]) -> bool:
+    """Whether the failures around a pause explain those of its requests that are in no known outage."""
+    partial = [fragment for fragment in during if fragment.slot == "failed" and not fragment.is_total]
+    if not partial:
+        return False
+    outages = [fragment for fragment in during if fragment.is_total and users <= fragment.users]
+    in_pause = run.rows.of(users, pause)
+    unanswered = np.setdiff1d(in_pause, _rows_in(run, outages))
+    others = np.setdiff1d(_rows_in(run, partial), in_pause)
+    return are_failures_by_chance(run, users, unanswered, among=others)
+
+
+def _rows_in(run: Evidence, fragments: Sequence[Fragment]) -> Indexes:
+    """The rows of requests, harmed or not, that the users of some fragments had due in them."""
+    rows = [run.rows.of(fragment.users, span) for fragment in fragments for span in fragment.spans]
+    return np.concatenate([np.zeros(0, np.intp), *rows])
+
+
+def _fragment_at_beginning(span: Span, during: Sequence[Fragment]) -> Fragment:
+    """The fragment that has most of a pause's first second; of several, the newest."""
+    beginning = Span(span.begin_ns, span.begin_ns + LONG_PAUSE_NS)
+    early = [fragment for fragment in during if 2 * beginning.cut(*fragment.span) >= LONG_PAUSE_NS]
+    if early:
+        return max(early, key=lambda fragment: fragment.felt_ns)
+    return min(during, key=lambda fragment: fragment.felt_ns)

@@ -1,0 +1,332 @@
+"""Finds *total outages*: times in which some users got no answer at all.
+
+An outage is measured by its *pause*, the time between two consecutive answers, so its length does not depend on the
+clients' timeout. A pause counts only if requests were waiting in it, and if it is too long for chance.
+
+Users in an *open loop* send at their own rate. Those in a *closed loop* wait for each answer before they send again.
+A request is *due* when its user wants to send it. A *row* is an index into `RequestRows`, and has one or more requests.
+"""
+
+from collections.abc import Callable, Iterator
+from functools import cache, cached_property, partial
+from typing import NamedTuple, TypeAlias
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.gather import (
+    SLACK_NS,
+    Column,
+    Evidence,
+    Indexes,
+    RequestRows,
+    UserSet,
+)
+from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
+from splitbrain.experiments.results.harms.search.baseline import Baseline
+from splitbrain.experiments.results.harms.search.remainder import Remainder
+from splitbrain.experiments.results.harms.search.spared import subsets_of
+from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, is_gap_by_chance
+
+LONG_PAUSE_NS = 1_000_000_000  # a pause of this length is an outage even among other harmed requests
+STANDS_OUT = 3  # a shorter one must be so many times as long as the other pauses, and as the median latency
+IDLE_INTERVALS = 30  # after so many mean intervals between requests with none waiting, the workload itself has paused
+NEIGHBOURS = 10  # so many answers before and after a pause show a closed loop's latency at that time
+LEAST_REQUESTS = CLEAR  # fewer requests than this may go unanswered by chance
+NEVER_NS = np.iinfo(np.int64).max
+
+
+class TotalOutage(NamedTuple):
+    """A time in which some users got no answer."""
+
+    users: UserSet
+    unanswered: Span  # when no answer arrived
+    due: Span  # when its requests were due; it may begin earlier, since some were in flight as the outage began
+
+    @property
+    def length_ns(self) -> int:
+        return length_ns([self.unanswered])
+
+
+class Arrivals:
+    """When some users of one workload got their answers, and which pauses between those are outages.
+
+    A pause is known by its index: pause `i` lasts from `_arrivals_ns[i - 1]` to `_arrivals_ns[i]`.
+    """
+
+    def __init__(self, run: Evidence, counts: Column, users: UserSet) -> None:
+        """`counts` has the number of harmed requests in each row."""
+        self._harmed_counts = counts
+        self._rows = run.rows
+        self._users = users
+        self._is_closed_loop = run.facts.is_closed(users)
+        self._step_ns = run.facts.step_ns
+
+        sent_rows = run.rows.of(users)
+        self._answered_rows = sent_rows[run.rows.answered[sent_rows] > 0]
+        # The two added times give a pause before the first answer and one after the last.
+        answers_ns = np.sort(run.rows.ended_ns[self._answered_rows])
+        self._arrivals_ns = np.concatenate(([-1], answers_ns, [NEVER_NS]))
+        request_count = run.rows.sizes[sent_rows].sum()
+        self._mean_interval_ns = run.facts.span.end_ns / max(1, request_count)
+
+    @cached_property
+    def _answers(self) -> RequestRows:
+        return self._rows.where(self._answered_rows)
+
+    def outage_of_most(self, harmed: Indexes, within: Span, usual_wait_ns: int) -> TotalOutage | None:
+        """The outage in whose pause more than half of some harmed requests waited; None if there is none."""
+        due_ns = self._rows.due_ns[harmed]
+        # A request belongs to the pause at the middle of its wait, since a closed loop's client may hang long before
+        # the others do. In an open loop, it belongs at the latest to the pause in which its answer would usually come.
+        half_wait_ns = (self._rows.ended_ns[harmed] - due_ns) // 2
+        longest_offset_ns = None if self._is_closed_loop else usual_wait_ns
+        pause_of_row = self._arrivals_ns.searchsorted(due_ns + half_wait_ns.clip(0, longest_offset_ns))
+
+        harmed_counts = self._harmed_counts[harmed]
+        first_pause = int(pause_of_row.min())
+        counts_by_pause = np.bincount(pause_of_row - first_pause, weights=harmed_counts)
+        if 2 * counts_by_pause.max() <= harmed_counts.sum():
+            return None
+        pause = first_pause + int(counts_by_pause.argmax())
+        first_due_ns = int(due_ns[pause_of_row == pause][0])
+        return self._outage_in(pause, first_due_ns, within, usual_wait_ns)
+
+    def longest_outage(self, harmed: Indexes, within: Span, usual_wait_ns: int) -> TotalOutage | None:
+        """The outage in the longest pause during some harmed requests; None unless it is long or stands out."""
+        requests = self._rows.where(harmed)
+        begin_ns = requests.due_ns[0]
+        end_ns = min(within.end_ns, requests.ended_ns.max())
+        first_pause, last_pause = self._arrivals_ns.searchsorted([begin_ns, end_ns]).tolist()
+        edges_ns = self._arrivals_ns[first_pause - 1 : last_pause + 1].clip(begin_ns, end_ns)
+        pause_lengths_ns = np.diff(edges_ns)
+        pause = first_pause + int(pause_lengths_ns.argmax())
+
+        last_answer_ns, next_answer_ns = self._answers_around_ns(pause)
+        is_waiting = (requests.due_ns < next_answer_ns) & (last_answer_ns < requests.ended_ns)
+        if not is_waiting.any():
+            return None
+        # In an open loop, a request that has hung for long belongs to the partial harm before the outage.
+        first_due_ns = int(requests.due_ns[is_waiting][0]) if self._is_closed_loop else last_answer_ns
+        outage = self._outage_in(pause, first_due_ns, within, usual_wait_ns)
+        if outage is None:
+            return None
+
+        second_longest_ns = np.sort(pause_lengths_ns)[:-1].max(initial=0)
+        median_wait_ns = np.median(np.where(requests.answered > 0, requests.waits_ns, 0))
+        stands_out = outage.length_ns >= STANDS_OUT * max(second_longest_ns, median_wait_ns)
+        return outage if stands_out or outage.length_ns >= LONG_PAUSE_NS else None
+
+    def long_pauses(self, within: Span) -> Iterator[Span]:
+        """The times of a second or more in which requests were waiting, and none was answered."""
+        sent = self._rows.where(self._rows.of(self._users))
+        latest_end_ns = np.maximum.accumulate(sent.ended_ns)  # for each row, of itself and all rows before it
+        edges_ns = self._arrivals_ns.clip(within.begin_ns, within.end_ns)
+        for index in np.flatnonzero(np.diff(edges_ns) >= LONG_PAUSE_NS):
+            pause = Span(int(edges_ns[index]) + self._step_ns, int(edges_ns[index + 1]))
+            # All rows before the first of these had ended as the pause began, and those after them were not yet due.
+            nearby_rows = np.arange(latest_end_ns.searchsorted(pause.begin_ns), sent.due_ns.searchsorted(pause.end_ns))
+            waiting_rows = nearby_rows[sent.ended_ns[nearby_rows] >= pause.begin_ns]
+            for busy_rows in self._busy_periods(sent, waiting_rows):
+                waiting = Span(int(sent.due_ns[busy_rows[0]]), int(sent.ended_ns[busy_rows].max()))
+                unanswered = clipped(waiting, pause)
+                if length_ns([unanswered]) < LONG_PAUSE_NS:
+                    continue
+                if self._is_beyond_chance(unanswered, sent.sizes[busy_rows].sum(), least_requests=2 * LEAST_REQUESTS):
+                    yield unanswered
+
+    def _outage_in(self, pause: int, first_due_ns: int, within: Span, usual_wait_ns: int) -> TotalOutage | None:
+        """The outage in a pause; None if the pause may be chance.
+
+        Its requests are those that were in flight as the pause began, and those due since `first_due_ns`.
+        """
+        last_answer_ns, next_answer_ns = self._answers_around_ns(pause)
+        since_ns = min(last_answer_ns - usual_wait_ns - SLACK_NS, first_due_ns)
+        waiting_rows = self._rows_waiting_after(last_answer_ns, clipped(Span(since_ns, next_answer_ns), within))
+        if not len(waiting_rows):
+            return None
+        busy_rows = self._busy_period_at(first_due_ns, waiting_rows)
+
+        begin_ns = int(self._rows.due_ns[busy_rows[0]])
+        least_length_ns = LEAST_REQUESTS * self._mean_interval_ns
+        # If the workload stops sending, the outage ends soon after its last request, however late the next answer is.
+        idle_from_ns = int(self._rows.ended_ns[busy_rows].max() + least_length_ns)
+        end_ns = min(next_answer_ns, within.end_ns, idle_from_ns)
+        unanswered = Span(max(begin_ns, last_answer_ns + self._step_ns), end_ns)
+
+        if length_ns([unanswered]) < max(SLACK_NS, least_length_ns):
+            return None
+        if not self._is_beyond_chance(unanswered, self._rows.sizes[busy_rows].sum(), least_requests=LEAST_REQUESTS):
+            return None
+        return TotalOutage(self._users, unanswered, due=Span(begin_ns, end_ns))
+
+    def _answers_around_ns(self, pause: int) -> tuple[int, int]:
+        """When the last answer before a pause arrived, and the first after it."""
+        return int(self._arrivals_ns[pause - 1]), int(self._arrivals_ns[pause])
+
+    def _rows_waiting_after(self, last_answer_ns: int, due: Span) -> Indexes:
+        """The rows that were due in a span and had not ended by the last answer before a pause.
+
+        If a harmed request had ended by then, the requests up to it belong to that earlier harm, and are left out.
+        """
+        rows = self._rows.of(self._users, due)
+        due_ns = self._rows.due_ns[rows]
+        has_ended = self._rows.ended_ns[rows] <= last_answer_ns
+        is_harmed = self._harmed_counts[rows] > 0
+        earlier_harm_ns = due_ns[has_ended & is_harmed].max(initial=-1)
+        waiting_rows: Indexes = rows[~has_ended & (due_ns > earlier_harm_ns)]
+        return waiting_rows
+
+    def _busy_period_at(self, at_ns: int, rows: Indexes) -> Indexes:
+        """The rows of the first busy period that reaches some time, or else of the last one."""
+        periods = self._busy_periods(self._rows, rows)
+        for busy_rows in periods:
+            if self._rows.due_ns[busy_rows[-1]] >= at_ns:
+                return busy_rows
+        return periods[-1]
+
+    def _busy_periods(self, requests: RequestRows, rows: Indexes) -> list[Indexes]:
+        """Splits some rows wherever the workload itself paused, which shows as a long time with no request waiting."""
+        if not len(rows):
+            return []
+        if self._is_closed_loop:
+            return [rows]
+        latest_end_ns = np.maximum.accumulate(requests.ended_ns[rows])
+        idle_ns = requests.due_ns[rows][1:] - latest_end_ns[:-1]
+        is_long_idle = idle_ns > max(LONG_PAUSE_NS, IDLE_INTERVALS * self._mean_interval_ns)
+        return np.split(rows, 1 + np.flatnonzero(is_long_idle))
+
+    def _is_beyond_chance(self, unanswered: Span, waiting_requests: int, *, least_requests: float) -> bool:
+        """Whether a time without answers shows an outage. In an open loop, enough requests must have waited in it."""
+        if self._is_closed_loop:
+            return self._exceeds_nearby_latencies(unanswered)
+        return bool(waiting_requests >= least_requests)
+
+    def _exceeds_nearby_latencies(self, pause: Span) -> bool:
+        """Whether a pause is at least twice the median latency before it, and after it.
+
+        A closed loop whose every answer takes a second has pauses of a second, but it is slow and not down.
+        """
+        answers = self._answers
+        stop_before, first_after = answers.due_ns.searchsorted([pause.begin_ns - self._step_ns, pause.end_ns])
+        before = answers.where(slice(max(0, stop_before - NEIGHBOURS), stop_before))
+        after = answers.where(slice(first_after, first_after + NEIGHBOURS))
+        waits_before_ns = before.waits_ns[before.ended_ns <= pause.begin_ns]
+        for waits_ns in (waits_before_ns, after.waits_ns):
+            if len(waits_ns) >= LEAST_REQUESTS and 2 * np.median(waits_ns) > length_ns([pause]):
+                return False
+        return True
+
+
+def are_failures_by_chance(run: Evidence, users: UserSet, unanswered: Indexes, *, among: Indexes) -> bool:
+    """Whether some of a workload's users may have had so many failures in a row by chance.
+
+    Users who send rarely often go a second without an answer if half of all requests fail. That is no outage of theirs.
+
+    Args:
+        unanswered: their rows of requests in a time without answers.
+        among: the other rows of the harm around that time, whose share of failures counts.
+    """
+    if run.facts.is_closed(users) or users == run.facts.workload_of(users):
+        return False
+    answers = HarmTally(run.rows.answered[among].sum(), run.rows.sizes[among].sum())
+    return is_gap_by_chance(answers, int(run.rows.sizes[unanswered].sum()))
+
+
+# `Arrivals.outage_of_most` or `Arrivals.longest_outage`.
+_FindOutage: TypeAlias = Callable[[Arrivals, Indexes, Span, int], TotalOutage | None]
+
+
+class OutageSearch:
+    """Finds total outages among the harmed requests of some users in a span. An outage may reach beyond that span.
+
+    It considers only the *remainder*: the requests and the times that no harm has taken yet.
+    """
+
+    def __init__(self, run: Evidence, baseline: Baseline, remainder: Remainder) -> None:
+        self._run = run
+        self._facts = run.facts
+        self._rows = run.rows
+        self._baseline = baseline
+        self._remainder = remainder
+        self._arrivals_of = cache(partial(Arrivals, run, remainder.marked.harmed))
+
+    def of_most(self, users: UserSet, span: Span) -> TotalOutage | None:
+        """The outage in which most of the harmed requests waited."""
+        return self._widest_outage(Arrivals.outage_of_most, users, span)
+
+    def longest_in(self, users: UserSet, span: Span) -> TotalOutage | None:
+        """The longest outage in which any of the harmed requests waited, unless their share explains it."""
+        outage = self._widest_outage(Arrivals.longest_outage, users, span)
+        if outage is None:
+            return None
+        unanswered = self._rows.of(outage.users, outage.due)
+        others = np.setdiff1d(self._rows.of(users, span), unanswered)
+        return None if are_failures_by_chance(self._run, outage.users, unanswered, among=others) else outage
+
+    def longer_of_some(self, users: UserSet, span: Span) -> TotalOutage | None:
+        """An outage of only some of these users that lasts beyond the harm of them all, which would cut it short."""
+        shared_outage = self.of_most(users, span)
+        shared_time = shared_outage.due if shared_outage else span
+
+        def longer_outage_of(subset: UserSet) -> TotalOutage | None:
+            outage = self.of_most(subset, span)
+            if outage is None or not outage.users < users:
+                return None
+            harmed_beyond = 0.0
+            for beyond in without(outage.due, [shared_time]):
+                harmed_beyond += self._remainder.marked.tally(self._rows.of(subset, beyond)).harmed
+            return outage if harmed_beyond >= LEAST_REQUESTS else None
+
+        outages = []
+        for subset in subsets_of(self._facts, users):
+            if outage := longer_outage_of(subset):
+                outages.append(outage)
+        if not outages:
+            return None
+        # Several regions or functions may have had the same outage.
+        all_their_users = frozenset().union(*(outage.users for outage in outages))
+        return longer_outage_of(all_their_users) or outages[0]
+
+    def _widest_outage(self, find_outage: _FindOutage, users: UserSet, span: Span) -> TotalOutage | None:
+        """The outage of these users, or that of their whole workload if it covers about the same requests.
+
+        In one outage, the requests of some users may fail while those of others only wait.
+        """
+        harmed_rows = self._remainder.harmed(users, span)
+        # A refusal or a stale read is an answer, so only failed and slow requests can show an outage.
+        if self._remainder.criterion.slot not in ("failed", "slow") or not len(harmed_rows):
+            return None
+        usual_wait_ns = self._baseline.usual_wait_ns(self._rows.users[harmed_rows])
+
+        def outage_of(unanswered_users: UserSet) -> TotalOutage | None:
+            within = self._free_time(unanswered_users, span, from_ns=self._rows.due_ns[harmed_rows[0]])
+            if within is None:
+                return None
+            outage = find_outage(self._arrivals_of(unanswered_users), harmed_rows, within, usual_wait_ns)
+            if outage is None:
+                return None
+            harmed_in_outage = self._remainder.harmed(users, clipped(outage.due, span))
+            return outage if len(harmed_in_outage) else None
+
+        users_outage = outage_of(users)
+        whole_workload = self._facts.workload_of(users)
+        if users == whole_workload:
+            return users_outage
+        workload_outage = outage_of(whole_workload)
+        if workload_outage is None:
+            return users_outage
+        users_time = users_outage.due if users_outage else span
+        uncovered_spans = without(users_time, [workload_outage.due])
+        uncovered_requests = sum(self._request_count(users, uncovered) for uncovered in uncovered_spans)
+        return workload_outage if uncovered_requests < LEAST_REQUESTS else users_outage
+
+    def _free_time(self, users: UserSet, span: Span, *, from_ns: int) -> Span | None:
+        """The first free part of a span that ends after `from_ns`, extended to these users' neighbouring harms."""
+        for free_span in self._remainder.free_parts(users, span):
+            if free_span.end_ns > from_ns:
+                return self._remainder.widened(users, free_span)
+        return None
+
+    def _request_count(self, users: UserSet, due: Span) -> int:
+        return int(self._rows.sizes[self._rows.of(users, due)].sum())

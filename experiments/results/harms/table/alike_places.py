@@ -1,0 +1,108 @@
+"""Shortens a long table of harms, in which each failure has a row for each *place*, such as a region, that it hit.
+
+Places with about the same harm share a line, and places without harm move into a sentence below the table.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from math import isclose
+
+from splitbrain.experiments.results.harms.cells.captions import captioned
+from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
+from splitbrain.experiments.results.harms.cells.medians import Shown, median_count
+from splitbrain.experiments.results.harms.measure.severity import GRAVE
+from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
+
+ALIKE = 0.2  # the relative difference up to which two values are close
+NOT_DRAWN = (*GRAVE, "exit", "unknown", "untested")  # the aspects that no strip shows
+
+
+def joined_places(rows: Sequence[HarmRow]) -> Iterator[HarmRow]:
+    """Alike places of a failure share the line of the first, which names the others: `at us; eu alike`."""
+    for _, rows_of_failure in groupby(rows, lambda row: (row.names, row.titles)):
+        alike_sets = _alike_sets(rows_of_failure)
+        for first, *others in sorted(alike_sets, key=len):
+            if not others:
+                yield first
+            elif len(alike_sets) == 1 and not first.is_sampled:
+                yield first._replace(where=f"{first.where}; all alike")
+            else:
+                names = ", ".join(name for row in others for name in row.place_names)
+                yield first._replace(where=f"{first.where}; {names} alike")
+
+
+def _alike_sets(rows: Iterable[HarmRow]) -> list[list[HarmRow]]:
+    """Each row joins the first set whose first row is like it, or else begins a new set."""
+    alike_sets: list[list[HarmRow]] = []
+    for row in rows:
+        for alike in alike_sets:
+            if _are_alike(alike[0], row):
+                alike.append(row)
+                break
+        else:
+            alike_sets.append([row])
+    return alike_sets
+
+
+def without_harmless_places(table: HarmTable) -> HarmTable:
+    """Replaces the rows of a place at which several failures harm no design by a sentence: `No harm at eu: a, b.`"""
+    by_place: dict[str, list[HarmRow]] = {}
+    for row in table.rows:
+        if row.where and all(cell.statements == (NO_HARM,) for cell in row.cells):
+            by_place.setdefault(row.where, []).append(row)
+    replaced = {where: rows for where, rows in by_place.items() if len(rows) > 1}
+    sentences = []
+    for where, rows in replaced.items():
+        titles = ", ".join(title for row in rows for title in row.titles)
+        sentences.append(f"No harm {where}: {titles}.")
+    remaining = tuple(row for row in table.rows if row not in replaced.get(row.where, ()))
+    return table._replace(rows=remaining, harmless=tuple(sentences))
+
+
+def _are_alike(row: HarmRow, other_row: HarmRow) -> bool:
+    """Whether each design has the same kinds of harm at both places, and captions with close values."""
+    for cell, other_cell in zip(row.cells, other_row.cells, strict=True):
+        if _kinds(cell) != _kinds(other_cell):
+            return False
+        captions = captioned(cell.result) if cell.result else []
+        other_captions = captioned(other_cell.result) if other_cell.result else []
+        if [_form(shown, row) for shown in captions] != [_form(shown, other_row) for shown in other_captions]:
+            return False
+        if not all(map(_have_close_values, captions, other_captions)):
+            return False
+    return True
+
+
+def _kinds(cell: HarmCell) -> list[object]:
+    """What a cell says, without the values that a strip shows. What no strip shows must agree word for word."""
+    return [
+        statement.text if statement.aspect in (*NOT_DRAWN, *OUTCOMES) else (statement.aspect, statement.note)
+        for statement in cell.statements
+    ]
+
+
+def _have_close_values(shown: Shown, other: Shown) -> bool:
+    pairs = zip(_values(shown), _values(other), strict=True)
+    return all(isclose(value, other_value, rel_tol=ALIKE) for value, other_value in pairs)
+
+
+def _form(shown: Shown, row: HarmRow) -> object:
+    """A caption without its values. The users at one place correspond to those at another."""
+    harm = shown.harm
+    is_local = all(group.region in row.places for group in harm.users)
+    users = {group._replace(region="") if is_local else group for group in harm.users}
+    cause_kind = harm.cause.kind if harm.cause else None
+    return harm.slot, harm.is_total, harm.lasts_to_end, cause_kind, users, shown.runs
+
+
+def _values(shown: Shown) -> tuple[float, ...]:
+    """A caption's numbers. Its count is a share of all such harm in its cell, since places differ in their traffic."""
+    harm = shown.harm
+    count = median_count(sum(other.count for other in in_run.seed.of_kinds(harm.kind)) for in_run in shown.by_run)
+    return (
+        harm.count / max(count, 1),
+        harm.throughput_ops_s or 0,
+        harm.share or 0,
+        harm.length_ms or 0,
+        harm.mean_wait_ms or harm.wait_ms or 0,
+    )

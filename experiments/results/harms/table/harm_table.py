@@ -1,0 +1,373 @@
+"""The table of harms that all views show: a row for each failure, and a column for each design.
+
+A *design* is one variant of the system, which is run with one or more seeds. A *failure* is a step of a schedule, or a
+scenario, which may be tried at several *places*, such as each region. A cell holds *statements*, the phrases on what
+that failure did to that design. `usual` is always a design's result without faults.
+
+This module has the table's types and cells. `schedule_table.py` builds the table of a schedule, and
+`experiments/results/survival/rows.py` that of scenarios.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from statistics import median
+from typing import Literal, NamedTuple, TypeAlias
+
+from splitbrain.experiments.define.scenario import title_at
+from splitbrain.experiments.measure.metrics.reading import may_hide_losses
+from splitbrain.experiments.results.harms.cells import words
+from splitbrain.experiments.results.harms.cells.commands import command_statements, without_repeated_refusal
+from splitbrain.experiments.results.harms.cells.design_cell import (
+    Result,
+)
+from splitbrain.experiments.results.harms.cells.lag_words import lag_line
+from splitbrain.experiments.results.harms.cells.statements import NOT_TESTED, Statement, passed_checks, statements_of
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.plurals import counted
+
+# The titles of the rows that stand for no single failure.
+START = "at the start"
+CALM = "without a fault"
+BEYOND_CALM = "beyond the calm run"
+FAULTS = "under faults"
+CHECKS = "at the end"
+
+# What a cell says when it has no harm to state.
+NO_HARM = Statement("no harm", "fine")
+ALL_ANSWERED = Statement("answers as usual", "fine")
+AS_USUAL = Statement("as without a fault", "usual", caption="as usual")
+NOT_READY = Statement("not ready when warm_up ended", "cause")
+NO_WRITE_LOST = Statement("no write lost", "fine")
+NO_LOSS_FOUND = Statement("no loss found", "fine")
+RECORDS_NOT_COUNTED = Statement("lost records not counted", "unknown")
+CLIENTS_LOST = Statement("clients lost", "unknown", caption="clients lost")
+SLOWNESS_UNKNOWN = Statement("slowness unknown", "unknown", caption="slowness unknown")
+NO_NEW_HARM = Statement("no new harm", "fine")
+NO_REQUESTS = Statement("no requests meanwhile", "unknown", caption="no requests")
+NO_STEP = Statement("no such step", "fine", caption="no such step")
+
+# What some runs prove about lost writes, beyond the losses that their cells state. The first that applies holds.
+LossProof: TypeAlias = Literal[
+    "ended_early",  # some run would not show a lost write, but only because it ended before its final reads
+    "not_checked",  # some run would not show a lost write, and its file asks for no final reads
+    "may_hide",  # the final reads of some run found no loss, but its registers can hide one
+    "none_lost",  # final reads show that no run lost a write
+    "nothing_to_add",
+]
+
+# What the line below the table says about lost writes.
+NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."
+OTHERS_NOT_CHECKED = "Other losses were not checked: add `final: {}` to the file."
+ENDED_EARLY = "Losses were not checked in a run that ended before its final reads."
+NONE_FOUND = "No lost write was found, but a register can hide one; the workload `set` can't."
+MAY_HIDE = "A register can hide a lost write; the workload `set` can't."
+NONE_LOST = "No write was lost."
+
+
+class HarmCell(NamedTuple):
+    """What happened to one design under the failure of one row."""
+
+    result: Result | None  # None: the design did not run there
+    statements: tuple[Statement, ...]
+
+    @property
+    def text(self) -> str:
+        return "; ".join(statement.text for statement in self.statements)
+
+    @property
+    def caption(self) -> str:
+        """The short text beside the cell's small chart. It leaves out checks and losses."""
+        return ", ".join(statement.caption for statement in self.statements if statement.caption)
+
+    @property
+    def is_fine(self) -> bool:
+        return all(statement.aspect in ("fine", "usual", "done") for statement in self.statements)
+
+
+class HarmRow(NamedTuple):
+    """The cells of one failure, or of several consecutive failures whose cells read the same."""
+
+    titles: tuple[str, ...]
+    cells: tuple[HarmCell, ...]
+    names: tuple[str, ...] = ()  # of the scenarios, or of the steps
+    places: tuple[str, ...] = ()  # where the failure has these cells; empty if everywhere. The first is shown
+    where: str = ""  # the places in words: `at ap`
+    place_names: tuple[str, ...] = ()  # the short names of the places
+    is_sampled: bool = False  # some places of the failure were not tried
+    in_force: tuple[str, ...] = ()  # the titles of the earlier steps that were not yet healed
+
+    @property
+    def heading(self) -> str:
+        """The title with the earlier faults that are still in force: `n2 killed (still: eu-west-1 cut off)`."""
+        if not self.in_force:
+            return self.title
+        if len(self.in_force) > 2:
+            return f"{self.title} (still: {self.in_force[-1]} and {len(self.in_force) - 1} earlier)"
+        return f"{self.title} (still: {words.some(self.in_force)})"
+
+    @property
+    def title(self) -> str:
+        """The titles of the row's failures, with their places."""
+        if len(self.titles) == 1 and len(self.places) == 1:
+            place = self.place_names[0] if self.place_names else self.places[0]
+            return title_at(self.titles[0], place)
+        return words.spaced(", ".join(self.titles), self.where)
+
+    @property
+    def is_fine(self) -> bool:
+        return all(cell.is_fine for cell in self.cells)
+
+    @property
+    def differs(self) -> bool:
+        """Whether the cells of some designs read differently."""
+        return len({cell.text for cell in self.cells if cell.result}) > 1
+
+
+class HarmTable(NamedTuple):
+    """What happens to each design without faults, and what each failure adds."""
+
+    designs: tuple[str, ...]
+    usual: HarmRow
+    rows: tuple[HarmRow, ...]  # all failures, in the file's order
+    checks: HarmRow | None = None  # the checks and losses of a schedule; under scenarios, each cell has its own
+    more: tuple[HarmRow, ...] = ()  # what a view adds, such as the metrics that a file names; never left out
+    beside_captions: tuple[HarmRow, ...] = ()  # figures of cells that a view needs, even if it has only their captions
+    start: HarmRow | None = None  # only if requests failed before a cluster's first answer
+    loss_proof: LossProof = "nothing_to_add"
+    harmless: tuple[str, ...] = ()  # sentences that stand for rows which a long view has taken out
+    sampled: str = ""  # sentences on the failures that were tried at only some of their places
+    is_by_step: bool = False  # its rows are the steps of one schedule, not scenarios
+
+    @property
+    def all_rows(self) -> tuple[HarmRow, ...]:
+        """All rows that a view shows with cells, from top to bottom."""
+        rows = (self.start, self.usual, *self.rows, self.checks, *self.more)
+        return tuple(row for row in rows if row is not None)
+
+    @property
+    def has_several_seeds(self) -> bool:
+        return any(cell.result and len(cell.result.seeds) > 1 for row in self.all_rows for cell in row.cells)
+
+    @property
+    def summary(self) -> str:
+        """The line below the rows; it may be empty."""
+        return words.spaced(self.sampled, self._losses_sentence, self.lag_sentences)
+
+    @property
+    def lag_sentences(self) -> str:
+        """When the machine was late, and which usual numbers that leaves open; empty on an idle one."""
+        results = [cell.result for row in self.all_rows for cell in row.cells if cell.result]
+        summaries = {seed.summary.run: seed.summary for result in results for seed in result.seeds}
+        by_design = {
+            design: [seed.summary for seed in cell.result.seeds]
+            for design, cell in zip(self.designs, self.usual.cells, strict=False)
+            if cell.result
+        }
+        return lag_line(list(summaries.values()), by_design)
+
+    @property
+    def _losses_sentence(self) -> str:
+        """What the runs prove about lost writes, beyond what the cells say; it may be empty.
+
+        A loss that was found is always in a cell. What else is known goes into one of two places:
+
+        the runs                   a design's cell `at the end`  the line below the table
+        show that none was lost    `no write lost`               NONE_LOST, only under scenarios
+        found none, may hide one   `no loss found`               NONE_FOUND, or MAY_HIDE if some cell has a loss
+        asked for no final reads   nothing                       NOT_CHECKED, or OTHERS_NOT_CHECKED likewise
+        ended before final reads   nothing                       ENDED_EARLY
+
+        `schedule_table.py` makes the cell from the runs of one design; a table of scenarios has none.
+        It omits `no loss found` if every run of the table may hide a loss.
+        The line is about all runs: `loss_proof_of` chooses its case.
+        """
+        if self.loss_proof == "ended_early":
+            return ENDED_EARLY
+        if self.loss_proof == "not_checked":
+            return OTHERS_NOT_CHECKED if self._states_a_loss else NOT_CHECKED
+        if self.loss_proof == "may_hide":
+            return MAY_HIDE if self._states_a_loss else NONE_FOUND
+        if self.loss_proof == "none_lost" and not self.is_by_step:  # a table of steps says so in its row `checks`
+            return NONE_LOST
+        return ""
+
+    @property
+    def _states_a_loss(self) -> bool:
+        for row in self.all_rows:
+            for cell in row.cells:
+                if any(statement.aspect == "lost" for statement in cell.statements):
+                    return True
+        return False
+
+
+def plain_row(title: str, texts: Iterable[str]) -> HarmRow:
+    """A row that a view adds, with a text for each design."""
+    cells = [HarmCell(result=None, statements=(Statement(text, "fine"),)) for text in texts]
+    return HarmRow((title,), tuple(cells))
+
+
+def untested_count(*tables: HarmTable) -> str:
+    """What a headline adds, such as `, 2 cases not tested`; empty if all were.
+
+    Cells of the same runs count once, since the rows into which a schedule is split depend on the other columns.
+    """
+    untested_run_ids: set[frozenset[str]] = set()
+    for table in tables:
+        for row in table.rows:
+            for cell in row.cells:
+                if cell.result and cell.result.is_untested:
+                    untested_run_ids.add(frozenset(seed.summary.run for seed in cell.result.seeds))
+    if not untested_run_ids:
+        return ""
+    return f", {counted(len(untested_run_ids), 'case')} {NOT_TESTED}"
+
+
+def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why_not: str = "") -> HarmCell:
+    """The cell of a design under a failure. If it states no harm to users, it says `no harm` or the like.
+
+    Args:
+        is_whole: the cell has a phrase for each harm, not for each kind.
+        why_not: the reason for which there is no result, unless the design only lacks the place.
+    """
+    if result is None:
+        not_run = Statement(
+            "not run", "fine", note=why_not or "this design has no such server, link or region", caption="not run"
+        )
+        return HarmCell(None, (not_run,))
+    return cell_of_result(result, usual, is_whole=is_whole, may_have_grave_harm=False)
+
+
+def cell_of_result(result: Result, usual: Result, *, is_whole: bool, may_have_grave_harm: bool) -> HarmCell:
+    """The cell of a result that exists. `may_have_grave_harm` keeps it from saying that there was no harm."""
+    statements = statements_of(result, is_whole=is_whole)
+    if _lacks_word_on_users(result, statements):
+        opening = _instead_of_harm(result, usual, may_have_grave_harm=may_have_grave_harm)
+        if opening:
+            statements.insert(0, opening)
+    return HarmCell(result, (*command_statements(result), *without_repeated_refusal(statements, result)))
+
+
+def _lacks_word_on_users(result: Result, statements: Sequence[Statement]) -> bool:
+    """Whether a cell's statements leave open how the failure affected users."""
+    if not statements:
+        return True
+    if not result.typical.impact.users:  # a run without requests can only show what the cluster lacked
+        return False
+    return all(statement.aspect in ("outage", "exit", "ongoing") for statement in statements)
+
+
+def _instead_of_harm(result: Result, usual: Result, *, may_have_grave_harm: bool) -> Statement | None:
+    """What to say of a failure under which no harm began. It is `no harm` only if the runs show that.
+
+    With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states.
+
+    Returns None if an earlier harm goes on, and the runs can't show that this failure added nothing to it. The cell
+    then has only its other statements, such as `earlier outage goes on for 2 s`.
+    """
+    if any(seed.summary.lost_clients for seed in result.seeds):
+        return CLIENTS_LOST
+    step_rows = [seed.impact.rows[number - 1] for seed in result.seeds for number in seed.rows]
+    if step_rows and not any(row.has_requests for row in step_rows):
+        return NO_REQUESTS
+    if any(seed.machine_late for seed in result.seeds):
+        return SLOWNESS_UNKNOWN
+    ongoing_harms = [harm for seed in result.seeds for harm in seed.ongoing]
+    if ongoing_harms:
+        # An earlier outage would hide a new harm, and a harm that outlasts its own fault may be due to this one.
+        may_hide_harm = any(harm.topic == "outage" or harm.prolonged_ms for harm in ongoing_harms)
+        return None if may_hide_harm or may_have_grave_harm else NO_NEW_HARM
+    if usual.is_broken or any(seed.as_usual for seed in result.seeds):
+        return AS_USUAL
+    return ALL_ANSWERED if may_have_grave_harm else NO_HARM
+
+
+def start_row(designs: Sequence[Result], *, is_whole: bool = False) -> HarmRow | None:
+    """The row of the requests that failed before each cluster's first answer; None if none did."""
+    if not any(start.shown for start in designs):
+        return None
+    cells = []
+    for start in designs:
+        if start.shown:
+            cells.append(HarmCell(start, (*statements_of(start, is_whole=is_whole), NOT_READY)))
+        else:
+            cells.append(HarmCell(start, (NO_HARM,)))
+    return HarmRow((START,), tuple(cells))
+
+
+def usual_impact(usual: Result) -> Impact:
+    """A design's users, with the medians over its runs of their latencies and throughputs without faults."""
+    waits_ms: dict[UserGroup, list[float]] = {}
+    rates_ops_s: dict[str, list[float]] = {}
+    lagging_runs = Counter(group for seed in usual.seeds for group in seed.impact.lagging_users)
+    for seed in usual.seeds:
+        for group, wait_ms in seed.impact.usual_waits_ms:
+            waits_ms.setdefault(group, []).append(wait_ms)
+        for workload, rate_ops_s in seed.impact.usual_throughputs_ops_s.items():
+            rates_ops_s.setdefault(workload, []).append(rate_ops_s)
+    return Impact(
+        users=tuple(dict.fromkeys(group for seed in usual.seeds for group in seed.impact.users)),
+        usual_waits_ms=tuple((group, median(by_run)) for group, by_run in waits_ms.items()),
+        usual_throughputs_ops_s={workload: median(by_run) for workload, by_run in rates_ops_s.items()},
+        lagging_users=tuple(group for group, runs in lagging_runs.items() if 2 * runs >= len(waits_ms[group])),
+    )
+
+
+def usual_cell(usual: Result, *, with_checks: bool, is_whole: bool = False) -> HarmCell:
+    """The cell of a design without faults: its latencies, its throughput, and what is wrong even then."""
+    impact = usual_impact(usual)
+    statements = [Statement(text, "waits", has_column=True) for text in words.usual_wait_texts(impact)]
+    statements += [Statement(text, "throughput", has_column=True) for text in words.usual_throughput_texts(impact)]
+    statements += statements_of(usual, is_whole=is_whole)
+    if with_checks:
+        statements += passed_checks([seed.summary for seed in usual.seeds])
+    if not statements:
+        text = "not seen before the first fault" if impact.users else "no requests"
+        statements.append(Statement(text, "fine"))
+    return HarmCell(usual, tuple(statements))
+
+
+def has_all_writes(runs: Sequence[Run]) -> bool:
+    """Whether the final reads of every run show that no write was lost."""
+    return all(summary.impact and summary.impact.has_all_writes for _, summary in runs)
+
+
+def hides_losses(run: Run) -> bool:
+    """Whether a run's final reads show no loss, although later writes may have covered one."""
+    plan, summary = run
+    if not may_hide_losses("writes_lost", summary.metrics) or plan.final is None or summary.impact is None:
+        return False
+    harms = (*summary.impact.harms, *summary.impact.usual_harms)
+    return all(harm.kind != "lost" for harm in harms)
+
+
+def checks_losses(runs: Sequence[Run]) -> bool:
+    """Whether a lost write would show in every run."""
+    return all(summary.impact.checks_losses for _, summary in runs if summary.impact)
+
+
+def has_lost_records(run: Run) -> bool:
+    """Whether a run's log is known to have lost committed records."""
+    _, summary = run
+    harms = (*summary.impact.harms, *summary.impact.usual_harms) if summary.impact else ()
+    return any(harm.kind == "lost" and harm.item == "record" for harm in harms)
+
+
+def counts_lost_records(run: Run) -> bool:
+    """False if a run did not record its log's events, or its release left the count out."""
+    plan, summary = run
+    if has_lost_records(run):
+        return True
+    return plan.record != "history" and summary.impact is not None and not summary.impact.hides_lost_records
+
+
+def loss_proof_of(runs: Sequence[Run]) -> LossProof:
+    """What these runs together prove about lost writes."""
+    unchecked_plans = [plan for plan, summary in runs if summary.impact and not summary.impact.checks_losses]
+    if unchecked_plans:
+        all_ask_for_final_reads = all(plan.final is not None for plan in unchecked_plans)
+        return "ended_early" if all_ask_for_final_reads else "not_checked"
+    if any(hides_losses(run) for run in runs):
+        return "may_hide"
+    return "none_lost" if has_all_writes(runs) else "nothing_to_add"

@@ -1,0 +1,42 @@
+"""The table of harms in Markdown."""
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
+from splitbrain.experiments.results.harms.table.layout import Footnotes
+from splitbrain.experiments.text.printable import printable
+
+MEANING = re.compile(r"[\\`*\[\]<>|~$]|&(?=#?\w+;)|(?<!\w)_|_(?!\w)")  # an underscore inside a word needs no escape
+
+
+def markdown_lines(table: HarmTable, heads: Sequence[str] = ()) -> Iterator[str]:
+    """All rows of the table, and then its summary and its notes as paragraphs.
+
+    Args:
+        heads: the titles of the columns, if they say more than the designs' names.
+    """
+    notes = Footnotes()
+    yield table_row(("", *(heads or table.designs)))
+    yield table_row(["---"] * (1 + len(table.designs)))
+    for row in table.all_rows:
+        cells = ["; ".join(map(notes.marked, cell.statements)) for cell in row.cells]
+        yield table_row((row.heading, *cells))
+    yield from paragraphs((table.summary, *notes.texts))
+
+
+def paragraphs(texts: Iterable[str]) -> Iterator[str]:
+    """Each text that is not empty, after an empty line."""
+    for text in texts:
+        if text:
+            yield ""
+            yield escaped(text)
+
+
+def escaped(text: str) -> str:
+    """A text for a cell: names come from files, and may contain anything."""
+    return MEANING.sub(r"\\\g<0>", printable(" ".join(text.split())))
+
+
+def table_row(cells: Iterable[str]) -> str:
+    return f"| {' | '.join(map(escaped, cells))} |"

@@ -1,0 +1,199 @@
+"""The titles of the rows of steps: `n1 crashed`, `kill leader`, `load 200/s to 5/s`.
+
+A `Match` is one row of a table: for each run, by its index, the row of that run's own table that stands in it.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import accumulate
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from splitbrain.chaos.schedule import Step
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.results.harms.cells.matching import Match, RunRow, steps_by_key
+from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, spaced
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.store.harms import LOAD_CHANGE, InjectedStep
+
+TARGET_KEYS = {"members": "voters", "partition": "isolate", "transfer": "to"}  # whom a fault hits, if not `nodes`
+BEFORE_TARGET = {
+    "add_node": "add",
+    "crash": "crash",
+    "kill": "kill",
+    "members": "members with the voters",
+    "partition": "partition",
+    "pause": "pause",
+    "remove_node": "remove",
+    "replace_node": "replace",
+    "restart": "restart",
+    "transfer": "transfer to",
+    "upgrade": "upgrade",
+    "wipe": "wipe",
+}
+"""By fault, the words before its written target. The others are nouns: `slow fsync at leader`."""
+
+Value = TypeVar("Value")
+
+
+def titles_of(matches: Sequence[Match]) -> list[str]:
+    """A title for each row. Equal ones get their time, or else a number."""
+    titles = list(map(_title, matches))
+    seen: Counter[str] = Counter()
+    distinct = []
+    for title, match in zip(titles, matches, strict=True):
+        seen[title] += 1
+        times_s = {row.begin_s for row in match.values() if row.number}
+        timed_title = f"{title} at {times_s.pop():,g} s" if len(times_s) == 1 else ""
+        if titles.count(title) == 1:
+            distinct.append(title)
+        elif timed_title and timed_title not in distinct:
+            distinct.append(timed_title)
+        else:
+            distinct.append(f"{title} #{seen[title]}")
+    return distinct
+
+
+def in_force_titles(match: Match, matches: Sequence[Match], design_of_run: Sequence[int]) -> Iterator[str]:
+    """The titles of the earlier steps that were still in force as a row began. Runs and designs go by their indexes."""
+    for earlier in matches:
+        runs_with_both = [index for index, row in match.items() if index in earlier and row.number]
+        in_force: Match = {}
+        for index in runs_with_both:
+            earlier_row = earlier[index]
+            steps = tuple(step for step in earlier_row.row.steps if step.key in match[index].row.in_force)
+            if steps:
+                in_force[index] = earlier_row._replace(row=replace(earlier_row.row, steps=steps))
+        if not in_force:
+            continue
+        designs = {design_of_run[index] for index in in_force}
+        healed_designs = {design_of_run[index] for index in runs_with_both if index not in in_force}
+        yield spaced(_short_title(in_force), _where_in_force(designs, healed_designs))
+
+
+def _where_in_force(designs: set[int], healed_designs: set[int]) -> str:
+    """Empty if a step was in force in all runs. A design is in both sets if its seeds differ."""
+    if not healed_designs:
+        return ""
+    if designs & healed_designs:
+        return "in some runs"
+    return "in one design" if len(designs) == 1 else f"in {len(designs)} designs"
+
+
+def _short_title(match: Match) -> str:
+    """The names that the file gives to a row's steps if all have one, or else the row's full title."""
+    labels = []
+    for row in match.values():
+        plan, _ = row.run
+        written = steps_by_key(plan.chaos)
+        labels += [written[step.key].label if step.key in written else "" for step in row.row.steps]
+    return _listed_once(labels) if all(labels) else _title(match)
+
+
+def _title(match: Match) -> str:
+    """`n1 crashed and n2 paused`; if the runs have different steps, `n1 crashed or n1 paused`."""
+    by_names: dict[tuple[str, ...], list[RunRow]] = {}
+    for row in match.values():
+        by_names.setdefault(row.names, []).append(row)
+    return _listed_once([_shared_title(rows) for rows in by_names.values()], "or")
+
+
+def _listed_once(titles: Sequence[str], joint: str = "and") -> str:
+    return some(list(dict.fromkeys(titles)), joint)
+
+
+def _shared_title(rows: Sequence[RunRow]) -> str:
+    """The title for the rows of several runs whose steps have the same names."""
+    by_step: dict[tuple[str, int], list[tuple[Run, InjectedStep]]] = {}
+    for row in rows:
+        seen: Counter[str] = Counter()
+        for step in row.row.steps:
+            seen[step.name] += 1
+            by_step.setdefault((step.name, seen[step.name]), []).append((row.run, step))
+    return _listed_once([_step_title(name, in_runs) for (name, _), in_runs in by_step.items()])
+
+
+def _step_title(name: str, in_runs: Sequence[tuple[Run, InjectedStep]]) -> str:
+    """A step's own name, and what it did if that was the same in all runs. Otherwise its fault and written target."""
+    if name == LOAD_CHANGE:
+        return _load_title([plan for (plan, _), _ in in_runs])
+    written = [steps_by_key(plan.chaos).get(step.key) for (plan, _), step in in_runs]
+    is_named = any(step and step.label for step in written)
+    titles_by_run = [_fault_titles(run, step) for run, step in in_runs]
+    titles = _if_all_same(titles_by_run)
+    if titles and len(titles) < MOST_NAMED:
+        title = ", ".join(titles)
+        return f"{name}: {title}" if is_named and name not in title else title
+    title = _written_title(written, [title for titles in titles_by_run for title in titles])
+    if not title:
+        return name.replace("_", " ")
+    is_named_like_fault = all(step and step.fault == name for step in written)
+    return f"{name}: {title}" if is_named and not is_named_like_fault else title
+
+
+def _written_title(steps: Sequence[Step | None], fault_titles: Sequence[str]) -> str:
+    """The fault of a step with its written targets: `kill leader`. Empty if the runs have different faults.
+
+    If the file names no target, it lists `fault_titles`, which say what the step did in any run.
+    """
+    fault = _if_all_same(step.fault if step else None for step in steps)
+    if not fault:
+        return ""
+    _, _, fault_name = fault.rpartition(":")  # a user's own fault has its module before the colon
+    kind = fault_name.replace("_", " ")
+    targets = [_written_target(step) for step in steps]
+    if not all(targets):
+        return _listed_once(fault_titles, "or") or kind
+    return spaced(BEFORE_TARGET.get(fault, f"{kind} at"), _listed_once(targets, "or"))
+
+
+def _if_all_same(values: Iterable[Value]) -> Value | None:
+    """The value that all runs have; None if they differ."""
+    distinct = set(values)
+    return distinct.pop() if len(distinct) == 1 else None
+
+
+def _fault_titles(run: Run, step: InjectedStep) -> tuple[str, ...]:
+    """What a step did in a run, in the words of the run's timeline: `n1 crashed`."""
+    _, summary = run
+    if summary.effects is None or summary.effects.timeline is None:
+        return ()
+    faults = (fault for fault in summary.effects.timeline.faults if (fault.label or fault.name) in step.labels)
+    return tuple(dict.fromkeys(fault.title for fault in faults))
+
+
+def _written_target(step: Step | None) -> str:
+    """Whom a step hits, as the file has it: `leader`, `n1 and n2`, `the servers hit by reboot`."""
+    if step is None or not isinstance(step.settings, dict):
+        return ""
+    key = TARGET_KEYS.get(step.fault or "", "nodes")
+    target = step.settings.get(key)
+    if not target:
+        return ""
+    text = some(list(map(str, target))) if isinstance(target, list | tuple) else str(target)
+    if text == "random":
+        return "a random server"
+    return f"the servers {text}" if text.startswith("hit by ") else text
+
+
+def _load_title(plans: Sequence[Plan]) -> str:
+    """The rates of the phases that began, if they are few and the same in all runs: `load 200/s to 5/s`."""
+    changing_rates = []
+    for plan in plans:
+        for workload in plan.workloads:
+            phase_rates = _phase_rates(workload.settings.get("phases") or (), plan)
+            if len(phase_rates) > 1:
+                changing_rates.append(phase_rates)
+    rates = _if_all_same(changing_rates)
+    if rates and len(rates) <= MOST_NAMED:
+        return "load " + " to ".join(f"{rate:,g}/s" for rate in rates)
+    return "later workload phases"
+
+
+def _phase_rates(phases: Sequence[Mapping[str, float]], plan: Plan) -> tuple[float, ...]:
+    """The rates of the phases that reach into the measured time. The last phase has no end."""
+    changes_ns = list(accumulate(phase["for_ns"] for phase in phases[:-1]))
+    first, last = bisect_right(changes_ns, plan.warm_up_ns), bisect_left(changes_ns, plan.duration_ns)
+    return tuple(phase["rate"] for phase in phases[first : last + 1])
