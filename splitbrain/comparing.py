@@ -10,15 +10,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.cluster.user_imports import UserImports
-from splitbrain.experiments.compare import builder, comparison, named, sides
-from splitbrain.experiments.compare.answer import result
+from splitbrain.experiments.compare import builder, comparison
+from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
+from splitbrain.experiments.compare.answer.more_seeds import Options
+from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.by_phase.user_table import user_table
-from splitbrain.experiments.compare.design_table import design_table
-from splitbrain.experiments.compare.designs import table_of_sides
-from splitbrain.experiments.compare.document import document_of
-from splitbrain.experiments.compare.filtered_out import with_filtered_out
-from splitbrain.experiments.compare.gate import FAIL_ON, gate_of
-from splitbrain.experiments.compare.more_seeds import Options
+from splitbrain.experiments.compare.designs.of_group import table_of_sides
+from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.compare.output.document import document_of
+from splitbrain.experiments.compare.sides import named
+from splitbrain.experiments.compare.sides import pairing as sides
+from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.notebook.design_frame import design_frame, require_pandas
@@ -91,7 +93,7 @@ class Comparison:
 
     def text(self, *, full: bool = False) -> str:
         """What `splitbrain compare` prints, or with `full` what `--full` does."""
-        from splitbrain.experiments.compare.view import print_comparison
+        from splitbrain.experiments.compare.output.view import print_comparison
         from splitbrain.experiments.views.terminal.output import console  # here: they load click and rich
 
         out = StringIO()

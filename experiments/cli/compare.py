@@ -17,15 +17,15 @@ from splitbrain.experiments.cli.filter_options import (
 )
 from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.design_table import design_table
-from splitbrain.experiments.compare.document import document_of
-from splitbrain.experiments.compare.gate import FAIL_ON, gate_of
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.markdown import markdown
-from splitbrain.experiments.compare.more_seeds import Options
-from splitbrain.experiments.compare.named import is_baseline_chosen, select_sides
-from splitbrain.experiments.compare.sides import NewestRuns
-from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
+from splitbrain.experiments.compare.answer.more_seeds import Options
+from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.compare.output.document import document_of
+from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.compare.output.markdown import markdown
+from splitbrain.experiments.compare.output.view import print_comparison
+from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
+from splitbrain.experiments.compare.sides.pairing import NewestRuns
 from splitbrain.experiments.results.store.filters import NO_FILTER
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.file_endings import check_ending

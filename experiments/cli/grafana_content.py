@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.cli.prometheus import count_omitted_groups, series
-from splitbrain.experiments.compare.sides import as_in_file
+from splitbrain.experiments.compare.sides.pairing import as_in_file
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording import FaultRecord

@@ -15,7 +15,7 @@ from splitbrain.experiments.results.store.naming import all_groups, groups_by_ex
 from splitbrain.experiments.views.terminal.output import Answer, plain_table
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.compare.history import GroupChange
+    from splitbrain.experiments.compare.sides.history import GroupChange
 
 ON_SCREEN = 10  # groups in a terminal, without --limit
 
@@ -58,7 +58,7 @@ def print_rest(out: Console, shown: int, total: int) -> None:
 
 
 def _groups(runs: Sequence[Entry], store: Path, stored: Sequence[Entry]) -> Iterator[_Group]:
-    from splitbrain.experiments.compare.history import GroupChange, History  # lazy: a list of runs needs no plans
+    from splitbrain.experiments.compare.sides.history import GroupChange, History  # lazy: a list of runs needs no plans
 
     readable = [entry for entry in stored if entry.state != "unreadable"]
     history, whole = History(store, readable), _by_group(readable)
@@ -110,7 +110,7 @@ def _by_group(runs: Sequence[Entry]) -> dict[str, list[Entry]]:
 
 
 def _changes_text(group: _Group) -> str:
-    from splitbrain.experiments.compare.history import changes_text  # lazy: a list of runs needs no plans
+    from splitbrain.experiments.compare.sides.history import changes_text  # lazy: a list of runs needs no plans
 
     if group.previous is None:
         return ": ".join(filter(None, ("new", some(_variants(group.members)))))

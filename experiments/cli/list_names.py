@@ -10,7 +10,7 @@ from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans, with_peers
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.compare.setups import Setup
+    from splitbrain.experiments.compare.sides.setups import Setup
 
 
 class RunNames(NamedTuple):
@@ -46,7 +46,7 @@ def name_runs(
 
 def _names(runs: Sequence[StoredRun], beside: Sequence[str]) -> tuple[list[str], Sequence[str]]:
     """A whole title for each of some runs of one experiment, and the values that these leave out."""
-    from splitbrain.experiments.compare.titles import name_designs  # lazy: it takes longer than most lists
+    from splitbrain.experiments.compare.sides.titles import name_designs  # lazy: it takes longer than most lists
 
     setups = _setups(runs)
     distinct = {_identity(setup): setup for setup in setups}
@@ -67,7 +67,7 @@ def _names(runs: Sequence[StoredRun], beside: Sequence[str]) -> tuple[list[str],
 
 def _setups(runs: Sequence[StoredRun]) -> list["Setup"]:
     """The setup of each run's design. The scenarios of a design share one."""
-    from splitbrain.experiments.compare.setups import setup_of_design
+    from splitbrain.experiments.compare.sides.setups import setup_of_design
 
     keys = [(run.origin.group, design_of(run.plan)) if scenario_of(run.plan) else run.path for run in runs]
     designs: dict[object, list[StoredRun]] = {}

@@ -4,7 +4,7 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
-from splitbrain.experiments.compare.tagged import has_tag
+from splitbrain.experiments.compare.sides.tagged import has_tag
 from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
 from splitbrain.experiments.results.store.lost import lacks_others

@@ -15,20 +15,16 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.clients import client_warnings
+from splitbrain.experiments.compare.answer.clients import client_warnings
+from splitbrain.experiments.compare.answer.gaps import gaps_by_side, unequal_faults
+from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_means, notes_on_small_machines
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
-from splitbrain.experiments.compare.gaps import gaps_by_side, unequal_faults
-from splitbrain.experiments.compare.harm_tables import harm_tables
-from splitbrain.experiments.compare.json_titles import released_titles
-from splitbrain.experiments.compare.kept_tests import Tests, remembered_tests, tests_in, with_tests
-from splitbrain.experiments.compare.notes import limits_of, notes_on_means, notes_on_small_machines
-from splitbrain.experiments.compare.parameters import Difference, differences
+from splitbrain.experiments.compare.metrics.rows import is_identical, metric_names
+from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics, shown_metrics
+from splitbrain.experiments.compare.output.harm_tables import harm_tables
 from splitbrain.experiments.compare.parts import Requests, Scope, tested_parts, untested_parts
-from splitbrain.experiments.compare.points import split_by_point
-from splitbrain.experiments.compare.rows import is_identical, metric_names
-from splitbrain.experiments.compare.scenarios import runs_in_shared_cells, shown_tables, tables_of_sides, worst_places
-from splitbrain.experiments.compare.shown_metrics import judged_metrics, shown_metrics
-from splitbrain.experiments.compare.sides import (
+from splitbrain.experiments.compare.sides.json_titles import released_titles
+from splitbrain.experiments.compare.sides.pairing import (
     ComparableSide,
     Matched,
     Runs,
@@ -38,8 +34,17 @@ from splitbrain.experiments.compare.sides import (
     ready,
     without_baselines,
 )
-from splitbrain.experiments.compare.stored_tables import classified_table, tables_of
-from splitbrain.experiments.compare.titles import Names, name_sides
+from splitbrain.experiments.compare.sides.parameters import Difference, differences
+from splitbrain.experiments.compare.sides.points import split_by_point
+from splitbrain.experiments.compare.sides.scenarios import (
+    runs_in_shared_cells,
+    shown_tables,
+    tables_of_sides,
+    worst_places,
+)
+from splitbrain.experiments.compare.sides.titles import Names, name_sides
+from splitbrain.experiments.compare.users.kept_tests import Tests, remembered_tests, tests_in, with_tests
+from splitbrain.experiments.compare.users.stored_tables import classified_table, tables_of
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.phases import faults_among
 from splitbrain.experiments.results.harms.measure.severity import worst_first

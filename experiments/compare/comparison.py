@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 
 import msgspec
 
-from splitbrain.experiments.compare.minority import Minority
-from splitbrain.experiments.compare.parameters import Difference
-from splitbrain.experiments.compare.sides import Matched, Side
-from splitbrain.experiments.compare.user_changes import Certainty, Section, Undecided
+from splitbrain.experiments.compare.answer.minority import Minority
+from splitbrain.experiments.compare.sides.pairing import Matched, Side
+from splitbrain.experiments.compare.sides.parameters import Difference
+from splitbrain.experiments.compare.users.user_changes import Certainty, Section, Undecided
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.store import StoredRun
@@ -27,10 +27,10 @@ from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.results.survival.table import Survival
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.compare.anomalies import AnomalyKind
-    from splitbrain.experiments.compare.finding import Finding
-    from splitbrain.experiments.compare.outcome import SideVerdict
-    from splitbrain.experiments.compare.titles import Names
+    from splitbrain.experiments.compare.answer.finding import Finding
+    from splitbrain.experiments.compare.answer.outcome import SideVerdict
+    from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind
+    from splitbrain.experiments.compare.sides.titles import Names
 
 Valid: TypeAlias = "bool | Literal['unknown'] | None"
 

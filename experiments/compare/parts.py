@@ -10,21 +10,26 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.anomaly_rows import anomaly_rows, with_anomalies
+from splitbrain.experiments.compare.answer.leaders import first_leaders
 from splitbrain.experiments.compare.by_phase.groups import group_rows
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, ShiftRow, Spared
-from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_times, spared_steps, without_whole_runs
-from splitbrain.experiments.compare.leaders import first_leaders
-from splitbrain.experiments.compare.machine_lag import without_lag_changes
-from splitbrain.experiments.compare.medians import outage_of
-from splitbrain.experiments.compare.points import scenario_titles
-from splitbrain.experiments.compare.rows import is_identical, labelled_rows, metric_rows
-from splitbrain.experiments.compare.shift import shift_rows
-from splitbrain.experiments.compare.shown_metrics import judged_metrics
-from splitbrain.experiments.compare.sides import Matched, Side, by_letter, label
-from splitbrain.experiments.compare.user_changes import Undecided
-from splitbrain.experiments.compare.user_tests import with_users_tested
-from splitbrain.experiments.compare.verdicts import matched_rows
+from splitbrain.experiments.compare.metrics.anomaly_rows import anomaly_rows, with_anomalies
+from splitbrain.experiments.compare.metrics.medians import outage_of
+from splitbrain.experiments.compare.metrics.rows import is_identical, labelled_rows, metric_rows
+from splitbrain.experiments.compare.metrics.shift import shift_rows
+from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
+from splitbrain.experiments.compare.metrics.verdicts import matched_rows
+from splitbrain.experiments.compare.sides.pairing import Matched, Side, by_letter, label
+from splitbrain.experiments.compare.sides.points import scenario_titles
+from splitbrain.experiments.compare.users.faults import (
+    has_equal_faults,
+    has_unequal_times,
+    spared_steps,
+    without_whole_runs,
+)
+from splitbrain.experiments.compare.users.machine_lag import without_lag_changes
+from splitbrain.experiments.compare.users.user_changes import Undecided
+from splitbrain.experiments.compare.users.user_tests import with_users_tested
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.short_names import short_names

@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.compare.comparison import CHANGES, JudgedRow
-from splitbrain.experiments.compare.sides import match
-from splitbrain.experiments.compare.verdicts import matched_rows
+from splitbrain.experiments.compare.metrics.verdicts import matched_rows
+from splitbrain.experiments.compare.sides.pairing import match
 from splitbrain.experiments.compare.words import SMALL
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.results.store import StoredRun

@@ -5,8 +5,8 @@ from statistics import median
 from typing import Any
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.shift import PER_MILLE, percentiles_ms
-from splitbrain.experiments.compare.sides import by_point
+from splitbrain.experiments.compare.metrics.shift import PER_MILLE, percentiles_ms
+from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.judge import Judged

@@ -13,8 +13,8 @@ from support.command import SMALL, has_words, splitbrain, write
 
 from splitbrain.experiments.cli import cli
 from splitbrain.experiments.cli.run import answer
-from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.designs import compare_designs
+from splitbrain.experiments.compare.answer.verdict import result
+from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
 from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestRows

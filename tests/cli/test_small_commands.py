@@ -60,7 +60,7 @@ def test_a_list_of_several_designs_imports_no_metric_and_no_comparison(tmp_path,
     command = [sys.executable, "-c", SPEAKS, "list"]
     subprocess.run(command, capture_output=True, check=True)  # fills the index
     modules = set(subprocess.run(command, capture_output=True, text=True, check=True).stderr.split())
-    assert "splitbrain.experiments.compare.titles" in modules
+    assert "splitbrain.experiments.compare.sides.titles" in modules
     needless = {*JUDGES, "splitbrain.experiments.measure.metrics", "splitbrain.experiments.compare.comparison"}
     assert not modules & needless
 

@@ -11,7 +11,7 @@ from support.command import refused, splitbrain
 from support.stores.made_store import PLAIN, make_run
 
 from splitbrain import compare, load_runs
-from splitbrain.experiments.compare.named import select_sides
+from splitbrain.experiments.compare.sides.named import select_sides
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store.filters import RunFilter, filtered

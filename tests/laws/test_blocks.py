@@ -10,10 +10,10 @@ import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_faulty_file, draw_further_file, draw_incident_file
 
-from splitbrain.experiments.compare.design_blocks import all_blocks, steps_of
-from splitbrain.experiments.compare.design_screen import design_screen
-from splitbrain.experiments.compare.design_table import design_table
-from splitbrain.experiments.compare.designs import compare_designs
+from splitbrain.experiments.compare.designs.blocks import all_blocks, steps_of
+from splitbrain.experiments.compare.designs.of_group import compare_designs
+from splitbrain.experiments.compare.designs.screen import design_screen
+from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.results.harms.blocks.arranged import arranged
 from splitbrain.experiments.results.harms.blocks.lines import block_lines
 from splitbrain.experiments.results.harms.cells.cause_words import outage_text

@@ -15,10 +15,10 @@ from msgspec.structs import replace
 from support.command import splitbrain, write
 
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.design_screen import design_screen
-from splitbrain.experiments.compare.design_table import design_table
-from splitbrain.experiments.compare.sides import by_point
-from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.compare.designs.screen import design_screen
+from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.compare.output.view import print_comparison
+from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.define.plan.short_names import short_values
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.fitting import height

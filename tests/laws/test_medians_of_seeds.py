@@ -13,7 +13,7 @@ import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
 
-from splitbrain.experiments.compare.design_values import metric_text
+from splitbrain.experiments.compare.designs.values import metric_text
 from splitbrain.experiments.results.harms.cells.design_cell import Result
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
 from splitbrain.experiments.results.harms.cells.words import latency_text, length_text

@@ -8,11 +8,11 @@ import re
 import pytest
 from support.command import SMALL, splitbrain, write
 
-from splitbrain.experiments.compare import sides
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.builder import compare_sides
-from splitbrain.experiments.compare.designs import compare_designs
-from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.compare.sides import by_design
+from splitbrain.experiments.compare.designs.of_group import compare_designs
+from splitbrain.experiments.compare.sides import pairing as sides
+from splitbrain.experiments.compare.sides.pairing import by_design
 from splitbrain.experiments.results.store import find_runs
 
 DESIGNS = (

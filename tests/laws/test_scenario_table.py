@@ -14,7 +14,7 @@ from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.gate import gate_of
+from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.scenario import LeftOut, ScenarioPlan
 from splitbrain.experiments.results.harms.table.markdown import escaped
 from splitbrain.experiments.results.store.folder import runs as stored_runs

@@ -6,7 +6,7 @@ import pytest
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.gate import gate_of
+from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.spec.document import read_tree
 from splitbrain.experiments.define.spec.points import COMMON
 from splitbrain.experiments.results.harms.cells.statements import statements_of

@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from support.command import splitbrain
 
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.compare.sides import by_design
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.sides.pairing import by_design
 from splitbrain.experiments.results.harms.table.answer import worst_cell
 from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault

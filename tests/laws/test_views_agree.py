@@ -13,7 +13,7 @@ from support.command import has_words, splitbrain, write
 from support.outside.grafana_view import results_of
 
 from splitbrain.experiments.cli.prometheus import series
-from splitbrain.experiments.compare.sides import by_point
+from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.meters.families import SERVED_FAMILY

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.compare.sentences import clause, quoted, sentence
+from splitbrain.experiments.compare.answer.sentences import clause, quoted, sentence
 from splitbrain.experiments.results.harms.cells.design_cell import Result
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.harms.table.harm_table import (

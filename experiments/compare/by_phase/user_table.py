@@ -7,9 +7,9 @@ from splitbrain.experiments.compare.by_phase.groups import OBVIOUS, size
 from splitbrain.experiments.compare.by_phase.user_rows import Changes, PhaseRow, Values, user_rows
 from splitbrain.experiments.compare.by_phase.users import BY_TIME, LATENCIES, OUTAGE, Phase, judged_phases, users_of
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.rows import metric_names
-from splitbrain.experiments.compare.seeds import BySeed, values_of
-from splitbrain.experiments.compare.sides import Matched, is_closed_loop
+from splitbrain.experiments.compare.metrics.rows import metric_names
+from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
+from splitbrain.experiments.compare.sides.pairing import Matched, is_closed_loop
 from splitbrain.experiments.measure.metrics.phases import STEADY
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.store import StoredRun

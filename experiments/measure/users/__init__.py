@@ -2,7 +2,7 @@
 
 Harms, downtime, comparisons and charts of latency are computed from this table and its requests. It is built by
 `experiments/measure/metrics/downtime.py` from a recording, by `experiments/results/store/users.py` from a stored run
-of any release, and by `experiments/compare/stored_tables.py` from a run's evidence, which is faster.
+of any release, and by `experiments/compare/users/stored_tables.py` from a run's evidence, which is faster.
 
 requests.py  the requests of each group, and which of them were served
 windows.py   divides the measured time at the faults

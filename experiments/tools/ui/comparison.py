@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from flask import Blueprint, Response, request
 
 from splitbrain.experiments.compare import Runs
-from splitbrain.experiments.compare.split import split_runs
-from splitbrain.experiments.compare.tagged import newest
-from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.compare.sides.split import split_runs
+from splitbrain.experiments.compare.sides.tagged import newest
+from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.ui.layout import address, menu

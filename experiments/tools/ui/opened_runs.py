@@ -5,7 +5,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.source import opened

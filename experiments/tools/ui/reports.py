@@ -6,9 +6,9 @@ from functools import lru_cache
 from flask import Blueprint, Response, request
 
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.experiments.compare.design_table import LEAST_SIDES
-from splitbrain.experiments.compare.named import is_baseline_chosen
-from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.designs.table import LEAST_SIDES
+from splitbrain.experiments.compare.sides.named import is_baseline_chosen
+from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.source import opened

@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from werkzeug.exceptions import NotFound
 
-from splitbrain.experiments.compare.settings import Designs
-from splitbrain.experiments.compare.titles import name_designs
+from splitbrain.experiments.compare.sides.settings import Designs
+from splitbrain.experiments.compare.sides.titles import name_designs
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.spec.amounts import natural_order
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds

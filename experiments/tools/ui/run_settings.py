@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare import setups
-from splitbrain.experiments.compare.parameters import NO_SETTINGS
-from splitbrain.experiments.compare.settings import LACKING, Designs, Setting, differing_settings
+from splitbrain.experiments.compare.sides import setups
+from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS
+from splitbrain.experiments.compare.sides.settings import LACKING, Designs, Setting, differing_settings
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.parameters import parameters_of
 from splitbrain.experiments.define.plan.plan import last_word

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from flask import request
 
-from splitbrain.experiments.compare.split import split_runs
-from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.compare.sides.split import split_runs
+from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.store import StoredRun

@@ -3,12 +3,12 @@
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from splitbrain.experiments.compare.anomalies import anomaly_of_metric
-from splitbrain.experiments.compare.design_columns import columns_of
-from splitbrain.experiments.compare.design_table import DesignTable
-from splitbrain.experiments.compare.design_values import DesignColumn
-from splitbrain.experiments.compare.settings import LACKING, Setting, differing_settings
-from splitbrain.experiments.compare.setups import Setup, code_of
+from splitbrain.experiments.compare.designs.columns import columns_of
+from splitbrain.experiments.compare.designs.table import DesignTable
+from splitbrain.experiments.compare.designs.values import DesignColumn
+from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
+from splitbrain.experiments.compare.sides.settings import LACKING, Setting, differing_settings
+from splitbrain.experiments.compare.sides.setups import Setup, code_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.store.index import Entry

@@ -7,8 +7,8 @@ from contextlib import suppress
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.experiments.compare.design_table import DesignTable
-from splitbrain.experiments.compare.settings import LACKING, Setting
+from splitbrain.experiments.compare.designs.table import DesignTable
+from splitbrain.experiments.compare.sides.settings import LACKING, Setting
 from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 
 if TYPE_CHECKING:

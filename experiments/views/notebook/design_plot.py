@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.compare.split import split_runs
-from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.compare.sides.split import split_runs
+from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metric_titles import title_with_unit
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound

@@ -5,8 +5,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from splitbrain.experiments.compare.sides import Runs
-from splitbrain.experiments.compare.stored_tables import table_in_evidence
+from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.compare.users.stored_tables import table_in_evidence
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.results.store.derived import remembered

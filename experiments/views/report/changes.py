@@ -3,10 +3,10 @@
 from collections.abc import Callable, Sequence
 from math import exp, log
 
-from splitbrain.experiments.compare import answer
 from splitbrain.experiments.compare import words as wording
+from splitbrain.experiments.compare.answer import verdict as answer
+from splitbrain.experiments.compare.answer.outcome import Outcome, verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow, ShiftRow
-from splitbrain.experiments.compare.outcome import Outcome, verdicts_of
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.tally import Tally, check_tallies, expectation_tallies
 from splitbrain.experiments.views.report.words import SIGNS, state_of, table, word

@@ -4,15 +4,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.compare import answer
+from splitbrain.experiments.compare.answer import verdict as answer
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.design_screen import design_screen
-from splitbrain.experiments.compare.design_table import design_table, has_design_table
-from splitbrain.experiments.compare.designs import designs_of
-from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point
-from splitbrain.experiments.compare.tables import shown_tables
-from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.compare.designs.of_group import designs_of
+from splitbrain.experiments.compare.designs.screen import design_screen
+from splitbrain.experiments.compare.designs.table import design_table, has_design_table
+from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.compare.sides.pairing import MOST_SIDES, NewestRuns, Runs, by_point
+from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis

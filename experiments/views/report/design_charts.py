@@ -2,9 +2,9 @@
 
 from collections.abc import Mapping, Sequence
 
-from splitbrain.experiments.compare.design_table import DesignTable
-from splitbrain.experiments.compare.design_values import DesignColumn, SeedValue, metric_text
-from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.compare.designs.table import DesignTable
+from splitbrain.experiments.compare.designs.values import DesignColumn, SeedValue, metric_text
+from splitbrain.experiments.compare.sides.settings import Setting
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report.markup import Child, Markup, h

@@ -4,8 +4,8 @@ import json
 from collections.abc import Callable
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.compare.design_criteria import Criterion, criterion_of_heading
-from splitbrain.experiments.compare.design_order import Orders
+from splitbrain.experiments.compare.designs.criteria import Criterion, criterion_of_heading
+from splitbrain.experiments.compare.designs.order import Orders
 from splitbrain.experiments.results.harms.blocks.arranged import Band
 from splitbrain.experiments.results.harms.blocks.block import Column, Group
 from splitbrain.experiments.text.sort_keys import SortKey

@@ -2,9 +2,9 @@
 
 from collections.abc import Callable, Sequence
 
-from splitbrain.experiments.compare.design_order import Orders, failures_by_row
-from splitbrain.experiments.compare.design_screen import DesignScreen
-from splitbrain.experiments.compare.design_table import DesignTable
+from splitbrain.experiments.compare.designs.order import Orders, failures_by_row
+from splitbrain.experiments.compare.designs.screen import DesignScreen
+from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.results.harms.blocks.arranged import Arranged, Band, Row, arranged
 from splitbrain.experiments.results.harms.blocks.block import Block, Column, Group
 from splitbrain.experiments.views.report.design_headings import Control, Headings, sort_button

@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.sides import Runs, by_point
+from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.define.plan.plan import point_name
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns

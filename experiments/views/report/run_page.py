@@ -2,7 +2,7 @@
 
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.define.plan.short_title import short_title
 from splitbrain.experiments.measure.metric_name import MetricName

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.settings import LACKING, Setting
+from splitbrain.experiments.compare.sides.settings import LACKING, Setting
 from splitbrain.experiments.define.spec.amounts import size_order
 from splitbrain.experiments.results.store.naming import some
 

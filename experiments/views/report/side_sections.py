@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from splitbrain.experiments.compare.sides import Runs, by_point
-from splitbrain.experiments.compare.stored_tables import tables_of
+from splitbrain.experiments.compare.sides.pairing import Runs, by_point
+from splitbrain.experiments.compare.users.stored_tables import tables_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import METRICS

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.define.scenario import title_at
 from splitbrain.experiments.results.harms.cells.design_cell import Result, without_faults
 from splitbrain.experiments.results.harms.runs import Run

@@ -6,10 +6,10 @@ from typing import Any
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.design_table import has_design_table
-from splitbrain.experiments.compare.scenarios import tables_by_design
-from splitbrain.experiments.compare.sides import Runs
-from splitbrain.experiments.compare.tables import shown_tables
+from splitbrain.experiments.compare.designs.table import has_design_table
+from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.compare.sides.scenarios import tables_by_design
 from splitbrain.experiments.define.plan.scenarios import design_of, has_fault_variants, scenario_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator, Sequence
 
-from splitbrain.experiments.compare.cells import Cells
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.screen import lines_of
-from splitbrain.experiments.compare.sections import sections_of
-from splitbrain.experiments.compare.sides import Side
-from splitbrain.experiments.compare.stored_tables import tables_of
-from splitbrain.experiments.compare.user_changes import Section
+from splitbrain.experiments.compare.output.screen import lines_of
+from splitbrain.experiments.compare.sides.pairing import Side
+from splitbrain.experiments.compare.users.cells import Cells
+from splitbrain.experiments.compare.users.sections import sections_of
+from splitbrain.experiments.compare.users.stored_tables import tables_of
+from splitbrain.experiments.compare.users.user_changes import Section
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.results.store import StoredRun

@@ -16,7 +16,7 @@ if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, 
     from rich.text import Text
 
     from splitbrain.experiments.compare.comparison import Comparison
-    from splitbrain.experiments.compare.design_screen import DesignScreen
+    from splitbrain.experiments.compare.designs.screen import DesignScreen
     from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable
 
 _Rows: TypeAlias = dict[str, tuple[str, ...]]  # by title, the text of each design
@@ -72,7 +72,7 @@ class Ending:
         """The key `verdict`; empty for a single design."""
         if not self._done:
             return {}
-        from splitbrain.experiments.compare.designs import no_verdict, verdict_record
+        from splitbrain.experiments.compare.designs.of_group import no_verdict, verdict_record
 
         compared = self._compared
         return no_verdict(compared) if isinstance(compared, Exception) else verdict_record(compared)
@@ -82,7 +82,7 @@ class Ending:
 
     @cached_property
     def _compared(self) -> "Comparison | BadRequest | StoreError":
-        from splitbrain.experiments.compare.designs import compare_designs
+        from splitbrain.experiments.compare.designs.of_group import compare_designs
 
         try:
             return compare_designs([replace(open_run(run.path), plan=run.plan) for run in self._done], self._metrics)
@@ -94,8 +94,8 @@ class Ending:
         """None unless more than two designs are compared."""
         if not self._done or self._of_two or isinstance(self._compared, Exception):
             return None
-        from splitbrain.experiments.compare.design_screen import design_screen
-        from splitbrain.experiments.compare.design_table import design_table
+        from splitbrain.experiments.compare.designs.screen import design_screen
+        from splitbrain.experiments.compare.designs.table import design_table
 
         return design_screen(design_table(self._compared))
 
@@ -115,9 +115,9 @@ class Ending:
         return remembered_of_runs(runs, inputs, _OfTwo | None, self._compare_two)
 
     def _compare_two(self) -> _OfTwo | None:
-        from splitbrain.experiments.compare.answer import verdict
-        from splitbrain.experiments.compare.design_table import has_design_table
-        from splitbrain.experiments.compare.tables import number_rows
+        from splitbrain.experiments.compare.answer.verdict import verdict
+        from splitbrain.experiments.compare.designs.table import has_design_table
+        from splitbrain.experiments.compare.output.tables import number_rows
 
         if isinstance(self._compared, Exception) or has_design_table(self._compared):
             return None

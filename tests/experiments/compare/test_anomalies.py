@@ -8,9 +8,9 @@ from support.command import splitbrain, write
 from support.stores.compared_runs import PLAN, stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.harms.losses.items import ITEMS
 from splitbrain.experiments.results.store import find_runs

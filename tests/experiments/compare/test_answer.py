@@ -3,8 +3,8 @@
 from support.stores.compared_runs import side
 
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import result
 
 
 def test_a_check_without_a_result_leaves_a_side_undecided() -> None:

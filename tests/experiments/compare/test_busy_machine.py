@@ -6,8 +6,8 @@ from support.stores.made_runs import made_run
 from support.stores.stalled_runs import stalled_run, stalls
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
 
 BUSY = stalls(500, 40, count=60, every_ms=45)
 NOW_AND_THEN = stalls(1_500, 40, count=2, every_ms=1_000)

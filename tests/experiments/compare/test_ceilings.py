@@ -4,8 +4,8 @@ import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import PLAN, compared
 
-from splitbrain.experiments.compare.ceilings import ceiling_of
-from splitbrain.experiments.compare.gate import gate_of
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.metrics.ceilings import ceiling_of
 
 BEFORE = [40, 20, 60, 50, 30]
 

@@ -9,7 +9,7 @@ import scipy  # its parts are imported at their first use
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.compare.estimate import (
+from splitbrain.experiments.compare.metrics.estimate import (
     ALPHA,
     POWER,
     Values,
@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.estimate import (
     runs_needed,
     two_modes_p,
 )
-from splitbrain.experiments.compare.student import incomplete_beta, quantile, two_sided_p
+from splitbrain.experiments.compare.metrics.student import incomplete_beta, quantile, two_sided_p
 
 DEGREES = st.one_of(st.integers(1, 400), st.floats(1, 400))
 POSITIVE = st.floats(1e-3, 1e6)

@@ -5,13 +5,13 @@ from support.stores.compared_runs import stored
 from support.stores.made_up_users import Harm, compared, table
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.finding import Finding
-from splitbrain.experiments.compare.findings import direction_of_changes
-from splitbrain.experiments.compare.measures import DOWNTIME, SERVED
-from splitbrain.experiments.compare.outcome import OpenQuestion, SideVerdict, verdicts_of
-from splitbrain.experiments.compare.sentences import sentence
-from splitbrain.experiments.compare.user_changes import Certainty
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.findings import direction_of_changes
+from splitbrain.experiments.compare.answer.outcome import OpenQuestion, SideVerdict, verdicts_of
+from splitbrain.experiments.compare.answer.sentences import sentence
+from splitbrain.experiments.compare.answer.verdict import result
+from splitbrain.experiments.compare.users.measures import DOWNTIME, SERVED
+from splitbrain.experiments.compare.users.user_changes import Certainty
 
 
 def verdict(old, new, **more):

@@ -8,9 +8,9 @@ from support.stores.compared_runs import stored
 import splitbrain
 from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer import in_words
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.junit import junit
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.verdict import in_words
+from splitbrain.experiments.compare.output.junit import junit
 
 KILL = {"places": "servers", "chaos": [{"at": "$start", "for": "$length", "kill": {"nodes": "$place"}}]}
 LENGTHS = st.fixed_dictionaries({"x": st.integers(1, 2)}, optional=dict.fromkeys("yz", st.integers(1, 2)))

@@ -7,11 +7,11 @@ import pytest
 from support.stores.compared_runs import compared, side, stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer import result, verdict
-from splitbrain.experiments.compare.estimate import ALPHA
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.rows import OF_STALE_READS
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.verdict import result, verdict
+from splitbrain.experiments.compare.metrics.estimate import ALPHA
+from splitbrain.experiments.compare.metrics.rows import OF_STALE_READS
+from splitbrain.experiments.compare.output.junit import junit
 
 P50 = "latency_p50_ms"
 ANOMALIES = (*OF_STALE_READS, "writes_lost", "writes_missing")

@@ -9,15 +9,15 @@ from rich.console import Console
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, by_point, compare_sides
-from splitbrain.experiments.compare.answer import result, verdict
-from splitbrain.experiments.compare.doubts import FEW_REQUESTS
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.markdown import markdown
-from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.compare.stored_tables import table_in_evidence
-from splitbrain.experiments.compare.tables import shown_tables
-from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.compare.answer.doubts import FEW_REQUESTS
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import result, verdict
+from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.compare.output.markdown import markdown
+from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.compare.output.view import print_comparison
+from splitbrain.experiments.compare.users.stored_tables import table_in_evidence
 from splitbrain.experiments.results.store.users import load_table
 
 RAFT = {"cluster": {"nodes": 3}, "system": "raft", "workload": {"register": {"rate": "20/s"}}, "duration": "9s"}

@@ -7,7 +7,7 @@ import pytest
 from support.command import splitbrain as command
 
 import splitbrain
-from splitbrain.experiments.compare.named import sides_named
+from splitbrain.experiments.compare.sides.named import sides_named
 from splitbrain.experiments.results.store import StoreError, find_runs
 
 DISK = {"name": "disk", "system": "raft", "workload": {"register": {"rate": "30/s"}}, "duration": "500ms"}

@@ -8,7 +8,7 @@ import pytest
 from support.command import splitbrain as command
 
 import splitbrain
-from splitbrain.experiments.compare.history import GroupChange, changes_text
+from splitbrain.experiments.compare.sides.history import GroupChange, changes_text
 
 BASE = {
     "name": "week",

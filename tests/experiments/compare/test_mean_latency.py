@@ -7,9 +7,9 @@ import pytest
 from support.stores.made_up_users import compared
 from support.stores.steady_users import CRASH, READERS, steady
 
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.mean_latency import is_due_to_more_answers, mean_ms
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.users.mean_latency import is_due_to_more_answers, mean_ms
 
 ONE_IN_200 = range(50, 2_000, 200)
 

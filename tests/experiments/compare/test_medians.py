@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from support.stores.compared_runs import compared, stored
 
 from splitbrain.experiments.compare import Runs, compare_sides, words
-from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.text.bad_request import BadRequest
 
 P50 = "latency_p50_ms"

@@ -7,9 +7,9 @@ from support.stores import compared_runs
 from support.stores.made_up_users import compared
 from support.stores.steady_users import READERS, steady
 
-from splitbrain.experiments.compare.estimate import Values
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.minority import Minority, minority_of
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.minority import Minority, minority_of
+from splitbrain.experiments.compare.metrics.estimate import Values
 
 BEFORE = [12, 10, 16, 11, 15, 13, 14]
 THREE_CHANGED = [12, 70, 17, 90, 50, 12, 14]

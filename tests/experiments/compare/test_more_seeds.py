@@ -10,9 +10,9 @@ from support.stores.compared_runs import PLAN, side
 
 import splitbrain
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.more_seeds import Options
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.more_seeds import Options
+from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.run.stored_group import with_seeds
 
 P99 = "latency_p99_ms"

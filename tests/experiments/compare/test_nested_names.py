@@ -3,10 +3,10 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.compare.design_values import DesignColumn
-from splitbrain.experiments.compare.setups import Setup
-from splitbrain.experiments.compare.shown_columns import shown_columns
-from splitbrain.experiments.compare.titles import name_designs
+from splitbrain.experiments.compare.designs.shown_columns import shown_columns
+from splitbrain.experiments.compare.designs.values import DesignColumn
+from splitbrain.experiments.compare.sides.setups import Setup
+from splitbrain.experiments.compare.sides.titles import name_designs
 
 BASE = {
     "name": "nested",

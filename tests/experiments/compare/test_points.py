@@ -8,9 +8,9 @@ from rich.console import Console
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides, grouped
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.markdown import markdown
-from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.compare.output.markdown import markdown
+from splitbrain.experiments.compare.output.view import print_comparison
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.report.comparison_page import comparison_page
 

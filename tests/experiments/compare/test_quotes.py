@@ -5,9 +5,9 @@ import re
 import pytest
 
 import splitbrain
-from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.designs import compare_designs
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import result
+from splitbrain.experiments.compare.designs.of_group import compare_designs
 
 
 @pytest.fixture

@@ -14,11 +14,11 @@ from support.command import write
 from support.stores.compare_pool import slim
 
 from splitbrain.experiments.compare import Comparison, Runs, builder, compare_sides
+from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.comparison import CHANGES
-from splitbrain.experiments.compare.estimate import ALPHA
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.shown_metrics import COMPARED
-from splitbrain.experiments.compare.stored_tables import classified_table
+from splitbrain.experiments.compare.metrics.estimate import ALPHA
+from splitbrain.experiments.compare.metrics.shown_metrics import COMPARED
+from splitbrain.experiments.compare.users.stored_tables import classified_table
 from splitbrain.experiments.compare.words import SMALL, assessment
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec

@@ -10,10 +10,10 @@ from support.stores.made_up_users import S, compared, table
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.compare.tables import shown_tables
-from splitbrain.experiments.compare.user_changes import Certainty
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.measure.recording.span import Span
 
 STORES = """\

@@ -10,10 +10,10 @@ from hypothesis import strategies as st
 from support.stores.compared_runs import compared, side, stored
 
 from splitbrain.experiments.compare import Runs, compare_sides, words
-from splitbrain.experiments.compare.answer import headline
+from splitbrain.experiments.compare.answer.verdict import headline
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.markdown import markdown
+from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.compare.output.markdown import markdown
 from splitbrain.experiments.define.plan import WorkloadPlan
 from splitbrain.experiments.text.bad_request import BadRequest
 

@@ -5,7 +5,7 @@ from shutil import rmtree
 import pytest
 
 import splitbrain
-from splitbrain.experiments.compare.named import lost_among, sides_named
+from splitbrain.experiments.compare.sides.named import lost_among, sides_named
 from splitbrain.experiments.results.store.marks import tag
 
 DISK = {"name": "disk", "system": "raft", "workload": {"register": {"rate": "30/s"}}, "duration": "1s"}

@@ -4,9 +4,9 @@ from msgspec.structs import replace
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.design_screen import table_document
-from splitbrain.experiments.compare.design_table import design_table
-from splitbrain.experiments.compare.split import split_runs
+from splitbrain.experiments.compare.designs.screen import table_document
+from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.results.store.marks import tag
 
 

@@ -10,12 +10,12 @@ from hypothesis import strategies as st
 from rich.console import Console
 from support.stores.made_up_users import Harm, compared, table
 
-from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.gate import gate_of
-from splitbrain.experiments.compare.junit import junit
-from splitbrain.experiments.compare.markdown import markdown
-from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.compare.view import print_comparison
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import result
+from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.compare.output.markdown import markdown
+from splitbrain.experiments.compare.output.view import print_comparison
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join

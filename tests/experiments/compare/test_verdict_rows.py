@@ -5,7 +5,7 @@ import scipy
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer import headline
+from splitbrain.experiments.compare.answer.verdict import headline
 
 
 class TestVerdicts:

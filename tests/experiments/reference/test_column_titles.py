@@ -10,8 +10,8 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain import experiments
-from splitbrain.experiments.compare.design_columns import SHORT_TITLES
-from splitbrain.experiments.compare.measures import MEASURES
+from splitbrain.experiments.compare.designs.columns import SHORT_TITLES
+from splitbrain.experiments.compare.users.measures import MEASURES
 from splitbrain.experiments.compare.words import CHANGE_HEADS
 from splitbrain.experiments.measure.metric_titles import title_of, title_with_unit
 from splitbrain.experiments.measure.metrics import METRICS

@@ -8,7 +8,7 @@ from html import unescape
 import pytest
 from support.command import splitbrain, write
 
-from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.compare.sides.settings import Setting
 from splitbrain.experiments.tools.ui.app import create_app
 from splitbrain.experiments.tools.ui.guard import Guard
 from splitbrain.experiments.views.report.setting_lines import lines_to_draw

@@ -5,7 +5,7 @@ from html import unescape
 
 from support.stores.made_store import make_run
 
-from splitbrain.experiments.compare.sides import Runs, by_point
+from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store import find_group
 from splitbrain.experiments.views.report.bundle import by_interest

@@ -7,7 +7,7 @@ from itertools import pairwise
 import pytest
 from support.command import splitbrain, write
 
-from splitbrain.experiments.compare.sides import by_point
+from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.results.overview.tradeoff import Point, points_of
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.source import opened

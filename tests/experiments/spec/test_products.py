@@ -9,7 +9,7 @@ import msgspec
 import pytest
 import yaml
 
-from splitbrain.experiments.compare.parameters import differences
+from splitbrain.experiments.compare.sides.parameters import differences
 from splitbrain.experiments.define.plan.plan import decode, encode
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import InvalidFile, load_spec, products

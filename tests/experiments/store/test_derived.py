@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from support.command import ended, splitbrain, start, write
 
 from splitbrain.experiments.compare import builder
-from splitbrain.experiments.compare.sides import Runs, by_design
+from splitbrain.experiments.compare.sides.pairing import Runs, by_design
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.results.harms import impact
 from splitbrain.experiments.results.store import cache_files, derived, find_runs

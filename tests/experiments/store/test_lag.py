@@ -6,10 +6,10 @@ import pytest
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer import verdict
-from splitbrain.experiments.compare.design_table import design_table
-from splitbrain.experiments.compare.machine_lag import Pair, is_due_to_lag
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import verdict
+from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.compare.users.machine_lag import Pair, is_due_to_lag
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.overview.formatting import format_metric

@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 from support.stores.made_up_users import compared
 
-from splitbrain.experiments.compare.answer import result
+from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import Group, Requests
 from splitbrain.experiments.measure.users.table import Table

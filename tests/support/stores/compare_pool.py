@@ -9,7 +9,7 @@ import msgspec
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.compare.comparison import CHANGES
-from splitbrain.experiments.compare.estimate import ALPHA
+from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG

@@ -2,7 +2,7 @@
 
 *Lag* is the time for which the machine kept a run's hosts waiting. It explains a wait, a harm or a change if it can
 account for half of it. `request_lag.py` has given each request its lag. This file applies the rule to harms, and
-`compare/machine_lag.py` to the changes between two sides.
+`compare/users/machine_lag.py` to the changes between two sides.
 """
 
 from collections.abc import Iterable, Iterator, Mapping

@@ -11,11 +11,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.outcome import Outcome, SideVerdict, verdicts_of
 from splitbrain.experiments.compare.builder import compare_sides
-from splitbrain.experiments.compare.finding import Finding
-from splitbrain.experiments.compare.measures import DOWNTIME, FAILOVER, FINAL_OUTAGE, OUTCOMES, SERVED, STALE
-from splitbrain.experiments.compare.outcome import Outcome, SideVerdict, verdicts_of
-from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.compare.users.measures import DOWNTIME, FAILOVER, FINAL_OUTAGE, OUTCOMES, SERVED, STALE
 from splitbrain.experiments.results.harms.cells.design_cell import Aspect, Result, before_faults, whole, without_faults
 from splitbrain.experiments.results.harms.runs import against_calm
 from splitbrain.experiments.results.store import Summary, open_run

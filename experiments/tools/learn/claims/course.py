@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.compare import by_point
-from splitbrain.experiments.compare.sides import as_in_file
+from splitbrain.experiments.compare.sides.pairing import as_in_file
 from splitbrain.experiments.define.spec.catalogue import experiment_file
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import short_value, title_of

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from statistics import median
 
-from splitbrain.experiments.compare.shown_metrics import COMPARED
+from splitbrain.experiments.compare.metrics.shown_metrics import COMPARED
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.results.store.naming import some

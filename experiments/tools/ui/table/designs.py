@@ -5,12 +5,12 @@ from typing import NamedTuple
 
 from flask import request
 
-from splitbrain.experiments.compare.design_order import Orders, sorted_table
-from splitbrain.experiments.compare.design_screen import design_screen
-from splitbrain.experiments.compare.design_table import DesignTable
-from splitbrain.experiments.compare.designs import table_of_sides
-from splitbrain.experiments.compare.sides import Runs
-from splitbrain.experiments.compare.split import split_runs
+from splitbrain.experiments.compare.designs.of_group import table_of_sides
+from splitbrain.experiments.compare.designs.order import Orders, sorted_table
+from splitbrain.experiments.compare.designs.screen import design_screen
+from splitbrain.experiments.compare.designs.table import DesignTable
+from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.scenario import PLACE, SCENARIO
 from splitbrain.experiments.results.harms.blocks.arranged import Row as TableRow

@@ -6,11 +6,11 @@ from pathlib import Path
 
 from flask import g
 
-from splitbrain.experiments.compare.answer import verdict
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.verdict import verdict
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.design_table import has_design_table
-from splitbrain.experiments.compare.designs import compare_designs, no_verdict
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.designs.of_group import compare_designs, no_verdict
+from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.short_names import short_names

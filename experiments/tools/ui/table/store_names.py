@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.setups import Setup
-from splitbrain.experiments.compare.titles import USUAL, name_designs
+from splitbrain.experiments.compare.sides.setups import Setup
+from splitbrain.experiments.compare.sides.titles import USUAL, name_designs
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import with_peers
 from splitbrain.experiments.tools.ui.run_settings import designs_among, distinct

@@ -1,0 +1,85 @@
+"""Warnings that a comparison may describe the clients, and not the systems."""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, by_point
+from splitbrain.experiments.compare.sides.parameters import Difference
+from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.define.plan.layout import users_by_region
+from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
+from splitbrain.experiments.results.store import StoredRun
+
+LEAST_SHIFT = 0.02  # of a region's share of the users; less may come from rounding the numbers of clients
+
+
+def client_warnings(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> Iterator[str]:
+    """A warning each if a side's clients ran out, and if the sides' clients are placed or routed differently."""
+    metrics_by_title = {}
+    for side, runs in sides:
+        metrics_by_title[side.title] = [run.summary.metrics for run in runs if run.summary]
+    if shortage := clients_ran_out_in(metrics_by_title):
+        yield shortage
+    if moved := _moved_users(sides, differs):
+        yield moved
+    routings = [difference for difference in differs if _workload_key(difference.path) == "routing"]
+    if routings:
+        yield _routing_warning(sides, routings)
+
+
+def _routing_warning(sides: Sequence[ComparableSide], routings: Sequence[Difference]) -> str:
+    paths = listed([routing.path for routing in routings])
+    warning = f"the sides' clients differ in {paths}, so a change need not come from the system"
+    old_sides = []
+    for side, _ in sides:
+        if any(routing.values[side.letter] is None for routing in routings):  # their release had no such setting
+            old_sides.append(side.title)
+    if old_sides:
+        warning += f". {listed(old_sides)} had the clients of releases up to 0.9.5; run the file again for equal ones"
+    return warning
+
+
+def _moved_users(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> str:
+    """A warning if some side's users are not in the regions of the baseline's, in the same shares."""
+    baseline, *others = sides
+    baseline_layouts = _layouts(baseline.runs)
+    moved = []
+    for side, runs in others:
+        layouts = _layouts(runs)
+        if not all(_is_among(layout, baseline_layouts) for layout in layouts):
+            moved.append(f"{side.title} has {_text(layouts)}")
+    if not moved:
+        return ""
+    places = "; ".join([f"{baseline.side.title} has {_text(baseline_layouts)}", *moved])
+    if paths := [difference.path for difference in differs if _workload_key(difference.path) == "client_regions"]:
+        return f"the sides' clients differ in {listed(paths)}, so a change need not come from the system: {places}"
+    if any(difference.path.startswith("cluster.") for difference in differs):
+        return f"the users moved with the servers: {places}. Set client_regions to compare the same users"
+    return f"the sides' clients are in other regions, so a change need not come from the system: {places}"
+
+
+def _layouts(runs: Sequence[StoredRun]) -> list[dict[str, float]]:
+    """The users' shares by region, at each variant or matrix point of a side."""
+    return [users_by_region(point.runs[0].plan) for point in by_point(runs)]
+
+
+def _is_among(layout: dict[str, float], layouts: Sequence[dict[str, float]]) -> bool:
+    return any(_are_alike(layout, other) for other in layouts)
+
+
+def _are_alike(layout: dict[str, float], other: dict[str, float]) -> bool:
+    return all(abs(layout.get(region, 0) - other.get(region, 0)) < LEAST_SHIFT for region in layout | other)
+
+
+def _text(layouts: Sequence[dict[str, float]]) -> str:
+    """Such as `60% in eu and 40% in us or 100% in eu`."""
+    texts = []
+    for layout in layouts:
+        shares = [f"{share:.0%} in {region}" for region, share in layout.items()]
+        texts.append(listed(shares or ["none"]))
+    return " or ".join(dict.fromkeys(texts))
+
+
+def _workload_key(path: str) -> str:
+    """`routing` for `workload.kv.routing`; empty for a path that is no setting of a workload."""
+    parts = path.split(".")
+    return parts[2] if parts[0] == "workload" and len(parts) > 2 else ""

@@ -1,0 +1,231 @@
+"""Collects the changes that the tests found for one side in one part of a comparison, each as a `Finding`.
+
+A part is the comparison at one scenario, variant or matrix point. A side is named by its letter; the baseline is `a`.
+Findings come from checks and expectations, from anomalies such as lost writes, from the metrics that vote (that is,
+enter the verdict), and from what the users saw.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.user_findings import findings_on_users
+from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind, anomaly_of_metric, is_proven
+from splitbrain.experiments.compare.metrics.unconfirmed import EACH_FACTOR
+from splitbrain.experiments.compare.users.new_harms import with_new_harms
+from splitbrain.experiments.compare.users.user_changes import Certainty
+from splitbrain.experiments.compare.words import format_value, has_lag_bound, judgement, side_texts
+from splitbrain.experiments.measure.metric_titles import short_value, title_of
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.readings import LOST
+from splitbrain.experiments.text.short_amounts import short_amount
+
+FAR_TAIL = "latency_p99_9_ms"  # it can grow tenfold while the mean latency stays within its quarter
+
+
+def findings_of(part: Comparison, letter: str) -> tuple[Finding, ...]:
+    """All changes of a side against the baseline. They are computed once for each part."""
+    if letter not in part.findings_cache:
+        part.findings_cache[letter] = _collect_findings(part, letter)
+    return part.findings_cache[letter]
+
+
+def _collect_findings(part: Comparison, letter: str) -> tuple[Finding, ...]:
+    findings: list[Finding] = []
+    findings += _findings_on_checks(part, letter)
+    findings += _findings_on_anomalies(part, letter)
+    findings += _findings_on_metrics(part, letter)
+    findings += with_new_harms(list(findings_on_users(part, letter)), part, letter)
+
+    pair = part.matched.get(letter)
+    is_calm = pair is not None and not any(run.plan.chaos for run in (*pair.a, *pair.b))
+    unearned_words = _unearned_words(part, letter)
+    return tuple(finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned_words) for finding in findings)
+
+
+def _unearned_words(part: Comparison, letter: str) -> set[str]:
+    """The directions of change that may be due only to a step of the faults that one of the two sides was spared.
+
+    A side that was spared a step looks `better`. If the baseline was spared one, the side looks `worse`.
+    """
+    words = set()
+    for spared in part.spared:
+        if spared.of == letter:
+            words.add("better" if spared.side == letter else "worse")
+    return words
+
+
+def _findings_on_checks(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each check and each expectation whose result changed."""
+    for row in part.judged:
+        if row.of == letter and row.word in CHANGES:
+            yield Finding(
+                word=row.word,
+                certainty=Certainty.SURE,
+                kind=row.kind,
+                name=row.name,
+                title=judged_title(row),
+                texts=judged_texts(part, row),
+                values=(row.counts_a.get("false", 0), row.counts_b.get("false", 0)),
+                point=part.point_title,
+                in_runs=_in_few_runs(row),
+            )
+
+
+def _in_few_runs(row: JudgedRow) -> str:
+    """`in 1 of 5 runs` if only one side fails a check or an expectation, and in at most half of its runs."""
+    failing = [counts for counts in (row.counts_a, row.counts_b) if "false" in counts]
+    if len(failing) != 1:
+        return ""
+    failures, runs = failing[0]["false"], sum(failing[0].values())
+    return f"in {failures} of {runs} runs" if 2 * failures <= runs else ""
+
+
+def _findings_on_anomalies(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each anomaly whose count changed."""
+    for anomaly, row in part.anomalies:
+        if row.of != letter or not _is_voting_change(row):
+            continue
+        pair = part.matched[letter]
+        runs_of_worse_side = pair.b if _likely_word(row) == "worse" else pair.a
+        # Without a proof the count is that of a metric, whose title is more cautious: `lost or lagging writes`.
+        has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs_of_worse_side)
+        title = anomaly.title if has_proof else metric_title(part, row)
+        rows_of_all_sides = [other.row for other in part.anomalies if other.anomaly == anomaly]
+        texts = _value_texts(rows_of_all_sides, partial(format_value, unit="count"))
+        yield _finding_on_row(part, row, title, texts, anomaly)
+
+
+def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each voting metric that changed, unless it already has one as an anomaly."""
+    anomaly_rows = [row for _, row in part.anomalies]
+    for row in part.shown:
+        if row.of == letter and _is_voting_change(row) and row not in anomaly_rows:
+            title, texts = metric_title(part, row), metric_texts(part, row)
+            yield _finding_on_row(part, row, title, texts, anomaly_of_metric(row.name))
+
+
+def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each large change of a shown metric or the far tail that may be a loss, but is in no verdict.
+
+    Either the metric only explains, or it has no better direction and changed in too few seeds for a test.
+    """
+    rows = list(part.shown)
+    if part.users:  # with `--metric`, only the named ones are of interest
+        rows += [row for row in part.metrics if row.name == FAR_TAIL and not row.shown]
+    for row in rows:
+        if row.of != letter or not row.spread_a or not row.spread_b:
+            continue
+        if not row.votes and _likely_word(row) in ("worse", "changed"):
+            low, high = sorted((row.spread_a.median, row.spread_b.median))
+        elif row.votes and not row.better and _likely_word(row) in UNDECIDED:
+            low, high = sorted((row.spread_a.high, row.spread_b.high))
+        else:
+            continue
+        if high > 0 and high >= EACH_FACTOR * low:
+            finding = _finding_on_row(part, row, metric_title(part, row), metric_texts(part, row), anomaly=None)
+            yield finding._replace(word="changed")
+
+
+def _likely_word(row: MetricRow) -> str:
+    """A row's classification. A large change that the seeds can't confirm counts as what it looks like."""
+    return row.looks or row.word
+
+
+def _is_voting_change(row: MetricRow) -> bool:
+    return row.votes and _likely_word(row) in CHANGES
+
+
+def _finding_on_row(
+    part: Comparison, row: MetricRow, title: str, texts: dict[str, str], anomaly: AnomalyKind | None
+) -> Finding:
+    finding = Finding(
+        word=_likely_word(row),
+        certainty=Certainty.PROBABLE if row.looks else Certainty.SURE,
+        kind="metric",
+        name=row.name,
+        title=title,
+        texts=texts,
+        values=(row.a, row.b),
+        point=part.point_title,
+        anomaly=anomaly,
+        has_lag=has_lag_bound((row.spread_a, row.spread_b)),
+    )
+    return finding.of_minority(row.minority, row.of, partial(short_amount, unit=row.unit))
+
+
+def judged_title(row: JudgedRow) -> str:
+    """The title of a check, such as `check linearizable`, or an expectation in words."""
+    return f"check {row.name}" if row.kind == "check" else expectation_words(row.name)
+
+
+def judged_texts(part: Comparison, row: JudgedRow) -> dict[str, str]:
+    """By letter, each side's result of a check or an expectation: `passed in 8 of 8`."""
+    texts = {"a": judgement(row, "a")}
+    for other in part.judged:
+        if other.name == row.name and other.kind == row.kind:
+            texts[other.of] = judgement(other, "b")
+    return texts
+
+
+def metric_title(part: Comparison, row: MetricRow) -> str:
+    """A metric's name for people. That of lost writes says if they may only lag, as they may without final reads."""
+    if row.name == LOST:
+        for other in part.metrics:
+            if other.name == f"{LOST}_is_bound" and (other.a or other.b):
+                return "lost or lagging writes"
+    return title_of(row.name)
+
+
+def metric_texts(part: Comparison, row: MetricRow) -> dict[str, str]:
+    """By letter, each side's value of a metric: `360 ms`."""
+    rows_of_all_sides = [other for other in part.metrics if other.name == row.name]
+    return _value_texts(rows_of_all_sides, partial(short_value, row.name))
+
+
+def is_shown_as_range(row: MetricRow) -> bool:
+    """Whether a metric changed in a way that its medians don't show."""
+    return _likely_word(row) in CHANGES and (row.medians_disagree or row.a == row.b)
+
+
+def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]) -> dict[str, str]:
+    """By letter, each side's value of one metric, in a form in which a reader can see each change.
+
+    That is the median in few digits if possible. If the medians don't show a change, the ranges over the seeds are
+    given. If rounding hides it, more digits are.
+    """
+    spreads = {"a": rows[0].spread_a}
+    for row in rows:
+        spreads[row.of] = row.spread_b
+    changed_rows = [row for row in rows if _likely_word(row) in CHANGES]
+    medians_hide_change = any(is_shown_as_range(row) for row in rows)
+    texts = side_texts(spreads, format_short, as_range=medians_hide_change)
+    rounding_hides_change = any(texts.get(row.of) == texts.get("a") for row in changed_rows)
+    if rounding_hides_change:
+        return side_texts(spreads, partial(format_value, unit=rows[0].unit), as_range=medians_hide_change)
+    return texts
+
+
+def direction_of_changes(findings: Sequence[Finding]) -> str:
+    """Some findings in a word or two, such as `probably worse`; empty unless some change is at least probable."""
+    worse = _highest_certainty(findings, "worse")
+    better = _highest_certainty(findings, "better")
+    if worse is Certainty.POSSIBLE and any(finding.word == "worse" for finding in findings):
+        better = Certainty.POSSIBLE  # it may be a trade-off
+    certainty_by_direction = {
+        "a trade-off": min(worse, better),
+        "worse": worse,
+        "better": better,
+        "different": _highest_certainty(findings, "changed"),
+    }
+    for direction, certainty in certainty_by_direction.items():
+        if certainty is Certainty.SURE:
+            return direction
+        if certainty is Certainty.PROBABLE:
+            return f"probably {direction}"
+    return ""
+
+
+def _highest_certainty(findings: Sequence[Finding], word: str) -> Certainty:
+    return max((finding.certainty for finding in findings if finding.word == word), default=Certainty.POSSIBLE)

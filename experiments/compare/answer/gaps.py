@@ -1,0 +1,199 @@
+"""What keeps a gate from passing although nothing got worse: whatever was not compared."""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+
+from splitbrain.experiments.compare.answer.doubts import DUE_TO_LAG
+from splitbrain.experiments.compare.comparison import Comparison, JudgedRow
+from splitbrain.experiments.compare.metrics.anomalies import anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, Side, unmatched
+from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
+from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
+from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.define.plan.scenarios import design_of
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE
+from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.results.store.lag import has_large_lag
+from splitbrain.experiments.results.store.summary import SCHEDULE
+
+ONLY_ON_TROUBLE = frozenset((CLIENTS, PRIVATE_STATE, SCHEDULE))  # verdicts that no `check` asks for
+
+
+def gaps_by_side(
+    sides: Sequence[ComparableSide],
+    matched: Mapping[str, Matched],
+    points: Mapping[str, Mapping[str, Matched]],
+    *,
+    parts: Sequence[Comparison],
+    tables: Mapping[str, Table],
+    in_cells: Collection[str],
+    metrics: Sequence[str],
+) -> dict[str, tuple[str, ...]]:
+    """By letter, what was not compared between a side and the baseline. Each line has its remedy.
+
+    Args:
+        metrics: those to which the user limited the comparison, if any.
+    """
+    judged = [row for part in parts for row in part.judged]
+    with_unknown_changes = {change.of for part in parts for change in part.due_to_lag}
+    gaps = {}
+    for other in sides[1:]:
+        letter = other.side.letter
+        both = (sides[0].side, other.side)
+        pair = {letter: matched[letter]}
+        points_of_pair = {point: {letter: points[point][letter]} for point in points if letter in points[point]}
+        gaps[letter] = (
+            *missing_cells((sides[0], other), pair, in_cells),
+            *lost_clients((sides[0], other)),
+            *late_machine((sides[0], other), explains_change=letter in with_unknown_changes),
+            *unequal_faults(points_of_pair),
+            *missing_checks(both, [row for row in judged if row.of == letter]),
+            *missing_deliveries(both, pair, tables),
+            *unmeasured_faults(both, points_of_pair, tables),
+            *unjudged_anomalies(other.side, [runs[letter] for runs in points_of_pair.values()], metrics),
+        )
+    return {letter: lines for letter, lines in gaps.items() if lines}
+
+
+def missing_cells(
+    sides: Sequence[ComparableSide], matched: Mapping[str, Matched], in_cells: Collection[str]
+) -> Iterator[str]:
+    """A line with the remedy for each side that lacks a cell of another. The runs `in_cells` need no partner."""
+    baseline = sides[0]
+    for compared in sides[1:]:
+        pair = matched[compared.side.letter]
+        for this, other, partnered in ((baseline, compared, pair.a), (compared, baseline, pair.b)):
+            needing_partner = [run for run in this.runs if run.origin.run not in in_cells]
+            if names := unmatched(needing_partner, partnered):
+                yield (
+                    f"{other.side.title} has no run to compare with {listed(names, most=2)}; "
+                    "run both sides with the same variants, scenarios and matrix"
+                )
+
+
+def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
+    """A line with the remedy for each side that had no users for some of its time."""
+    for side, runs in sides:
+        if any(run.summary and run.summary.lost_clients for run in runs):
+            yield f"{side.title} lost clients with a host; run it again"
+
+
+def late_machine(sides: Sequence[ComparableSide], *, explains_change: bool) -> Iterator[str]:
+    """A line with the remedy, if the machine's lag can have made or hidden a change between two sides."""
+    late = []
+    for side, runs in sides:
+        if any(run.summary and has_large_lag(run.summary) for run in runs):
+            late.append(side.title)
+    if late:
+        yield f"the machine was late for {listed(late)}; repeat that on an idle one"
+    elif explains_change:
+        yield DUE_TO_LAG
+
+
+def unjudged_anomalies(side: Side, points: Sequence[Matched], metrics: Sequence[str]) -> Iterator[str]:
+    """A line with the remedy, if `metrics` leave out an anomaly that a side has where the baseline has none."""
+    if not metrics:
+        return
+    titles: list[str] = []
+    for matched in points:
+        excused = {*anomalies_in(matched.a), *map(anomaly_of_metric, metrics)}
+        titles += (anomaly.title for anomaly in anomalies_in(matched.b) if anomaly not in excused)
+    if titles:
+        yield f"--metric leaves out the {listed(list(dict.fromkeys(titles)))} of {side.title}; compare without it"
+
+
+def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]:
+    """A line if the sides of some points ran under unequal faults, with the remedy unless that was intended."""
+    unequal = {point: sides for point, sides in points.items() if not all(map(has_equal_faults, sides.values()))}
+    where = f" in {listed(list(unequal), most=2)}" if any(unequal) else ""
+    pairs = [pair for sides in unequal.values() for pair in sides.values()]
+    if any(map(has_unequal_times, pairs)):
+        yield (
+            f"the faults differ{where}, so only the shorter one's length is compared; "
+            "give both sides the same `scenarios.longest_wait` and steps"
+        )
+    elif pairs and all(map(_are_schedules_of_designs, pairs)):
+        yield f"the faults differ{where}, so each side is judged under its own steps"
+    elif pairs:
+        has_places = any(run.plan.scenario and run.plan.scenario.place for pair in pairs for run in pair.a)
+        hint = " (`$delay` follows the workloads' `timeout`, and `defaults`)" if has_places else ""
+        yield f"the faults differ{where}; give both sides the same steps{hint}"
+
+
+def _are_schedules_of_designs(pair: Matched) -> bool:
+    """Whether the sides are different designs, each with the schedule that the user wrote for it.
+
+    The schedule may then be the very change that is tried. Two versions of one design should have the same.
+    """
+    if any(run.plan.scenario for run in (*pair.a, *pair.b)):
+        return False
+    return {design_of(run.plan) for run in pair.a}.isdisjoint(design_of(run.plan) for run in pair.b)
+
+
+def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterator[str]:
+    """A line with the remedy for each of two sides that lacks a check of the other."""
+    rows = [row for row in judged if row.kind == "check" and row.word == "not comparable"]
+    for side, other in zip(sides, reversed(sides), strict=True):
+        lacking = {row.name for row in rows if _letter_without(row) == side.letter}
+        if names := sorted(lacking - ONLY_ON_TROUBLE):
+            yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"
+        if names := sorted(lacking & ONLY_ON_TROUBLE):
+            yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
+
+
+def _letter_without(check: JudgedRow) -> str:
+    """The side that lacks a check which only one of two sides has."""
+    return check.of if check.counts_a else "a"
+
+
+def missing_deliveries(
+    sides: Sequence[Side], matched: Mapping[str, Matched], tables: Mapping[str, Table]
+) -> Iterator[str]:
+    """A line for each side that shows no deliveries, although its counterpart does."""
+
+    def has_deliveries(side_tables: Sequence[Table]) -> bool:
+        return any(table.groups(function=DELIVERY) for table in side_tables)
+
+    pairs = _both_ways(matched, tables)
+    lacking = {letter for letter, this, other in pairs if has_deliveries(other) and not has_deliveries(this)}
+    return (f"{side.title} shows no deliveries, so they are not compared" for side in sides if side.letter in lacking)
+
+
+def unmeasured_faults(
+    sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], tables: Mapping[str, Table]
+) -> Iterator[str]:
+    """A line with the remedy for each side whose measured time leaves out some of another's faults."""
+    short = set()
+    for matched in points.values():
+        uncut = {letter: pair for letter, pair in matched.items() if not has_unequal_times(pair)}
+        short |= {letter for letter, this, other in _both_ways(uncut, tables) if _misses_fault(this, other)}
+    for side in sides:
+        if side.letter in short:
+            yield f"{side.title} is too short for the other side's faults; give both the same `duration` and `warm_up`"
+
+
+def _misses_fault(side: Sequence[Table], other: Sequence[Table]) -> bool:
+    """Whether the other side measured some time of a fault that lies outside the time that this side measured."""
+    begin_ns = min(table.span.begin_ns for table in side) - SAME_TIME_NS
+    end_ns = max(table.span.end_ns for table in side) + SAME_TIME_NS
+    for table in other:
+        for fault in table.faults:
+            if fault.span.end_ns < table.span.begin_ns:
+                continue  # it ended in the warm-up
+            measured_from_ns = max(fault.span.begin_ns, table.span.begin_ns)
+            measured_until_ns = min(fault.span.end_ns, table.span.end_ns)
+            if measured_from_ns < begin_ns or measured_until_ns > end_ns:
+                return True
+    return False
+
+
+def _both_ways(
+    matched: Mapping[str, Matched], tables: Mapping[str, Table]
+) -> Iterator[tuple[str, list[Table], list[Table]]]:
+    """Each side of each pair that has tables: its letter, its tables, and those of its counterpart."""
+    for letter, pair in matched.items():
+        baseline_tables = [tables[run.origin.run] for run in pair.a if run.origin.run in tables]
+        side_tables = [tables[run.origin.run] for run in pair.b if run.origin.run in tables]
+        if baseline_tables and side_tables:
+            yield "a", baseline_tables, side_tables
+            yield letter, side_tables, baseline_tables

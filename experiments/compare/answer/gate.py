@@ -1,0 +1,113 @@
+"""The decision of `compare --fail-on`, with its reason."""
+
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.findings import unjudged_changes
+from splitbrain.experiments.compare.answer.more_seeds import Options, advised_seeds, command_for_more_seeds
+from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdicts_of
+from splitbrain.experiments.compare.answer.sentences import clause, quoted
+from splitbrain.experiments.compare.comparison import CHANGES, Comparison
+from splitbrain.experiments.compare.words import listed
+
+FAIL_ON = ("worse", "change", "undecided")
+
+
+class Gate(NamedTuple):
+    """Whether a comparison passes. By default an undecided one does, since equal systems are often undecided too."""
+
+    outcome: Literal["passed", "undecided", "failed"]
+    reason: str
+    cause: tuple[str, Finding] | None = None  # a side's letter, and the finding that the reason quotes
+    command: str = ""  # for more seeds, if too few leave it undecided
+    fails_if_undecided: bool = False
+
+    def __str__(self) -> str:
+        return f"gate {self.outcome}: {self.reason}"
+
+    @property
+    def ok(self) -> bool:
+        """Whether the command exits with 0."""
+        return self.outcome == "passed" or (self.outcome == "undecided" and not self.fails_if_undecided)
+
+    def to_json(self) -> dict[str, str | bool]:
+        return {"outcome": self.outcome, "reason": self.reason, "ok": self.ok, "command": self.command}
+
+
+def gate_of(comparison: Comparison, fail_on: str, options: Options | None = None) -> Gate:
+    """Decide a comparison by the confirmed findings of its verdicts.
+
+    Args:
+        fail_on: one of FAIL_ON. "undecided" judges as "worse" does, and is ok only with a pass.
+        options: the user's others, which the command for more seeds repeats.
+    """
+    return _decided(comparison, fail_on, options or Options())._replace(fails_if_undecided=fail_on == "undecided")
+
+
+def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
+    failing_words = CHANGES if fail_on == "change" else ("worse",)
+    verb = "changed" if fail_on == "change" else "got worse"
+    verdicts = verdicts_of(comparison)
+    if failure := _failure(verdicts, failing_words, verb):
+        return failure
+    if comparison.lost:
+        return Gate("failed", "runs are missing")
+
+    reasons = list(dict.fromkeys(gap for verdict in verdicts for gap in verdict.not_compared))
+    open_titles: list[str] = []
+    for verdict in verdicts:
+        open_titles += [finding.title for finding in verdict.possible if finding.word in failing_words]
+    if not reasons:  # beside what was not compared, only a change that was seen is worth more seeds
+        for verdict in verdicts:
+            open_titles += _titles_with_room(verdict, fail_on)
+    command = ""
+    if open_titles:
+        whether = f"whether {listed(list(dict.fromkeys(open_titles)))} {verb}"
+        reasons.append(
+            f"too few runs to decide {whether}; run each side with the same {advised_seeds(comparison)} seeds"
+        )
+        command = command_for_more_seeds(comparison, fail_on, options)
+    return Gate("undecided", ". Also, ".join(reasons), command=command) if reasons else _pass(comparison, verb)
+
+
+def _titles_with_room(verdict: SideVerdict, fail_on: str) -> Sequence[str]:
+    """What the runs leave room for, of that which would fail the gate."""
+    return [question.title for question in verdict.undecided] if fail_on == "change" else verdict.may_be_worse
+
+
+def _pass(comparison: Comparison, verb: str) -> Gate:
+    """A pass, which names the changes that the gate does not judge. The reader may know that they are losses."""
+    changes: list[tuple[str, Finding]] = []
+    for verdict in verdicts_of(comparison):
+        changes += [(verdict.of, finding) for finding in verdict.confirmed("changed")]
+    for part, letter in comparison.tables:
+        changes += [(letter, finding) for finding in unjudged_changes(part, letter)]
+    if not changes:
+        return Gate("passed", f"nothing {verb}")
+    letter, first = changes[0]
+    reason = f"{comparison.title(letter)} {clause(first, letter)}, which the gate allows"
+    _, *other_titles = dict.fromkeys(finding.title for _, finding in changes)
+    if other_titles:
+        reason += f"; {listed(other_titles)} changed too"
+    return Gate("passed", reason, (letter, first))
+
+
+def _failure(verdicts: Sequence[SideVerdict], failing_words: Sequence[str], verb: str) -> Gate | None:
+    """A failed gate that quotes the first side with such a change and names the others; None if no side has one."""
+    failures = []
+    for word in failing_words:
+        for verdict in verdicts:
+            if findings := verdict.gated(word):
+                failures.append((verdict, findings))
+    if not failures:
+        return None
+    first, findings = failures[0]
+    cause = quoted(findings, first.of)[0]
+    reason = f"{first.side} {clause(cause, first.of)}"
+    if cause.is_unearned:
+        reason += ", under unequal faults"
+    _, *other_sides = dict.fromkeys(verdict.side for verdict, _ in failures)
+    if other_sides:
+        reason += f"; {listed(other_sides)} {verb} too"
+    return Gate("failed", reason, (first.of, cause))

@@ -1,0 +1,59 @@
+"""Finds the seeds that a change rests on, if they are too few to move the median.
+
+The tests use means, and screens show medians. A disaster in seven seeds of 17 moves only the first.
+"""
+
+from collections.abc import Callable
+from statistics import fmean, median, median_low
+
+import msgspec
+
+from splitbrain.experiments.compare.metrics.estimate import Values
+
+
+class Minority(msgspec.Struct, frozen=True, kw_only=True):
+    """The seeds that have a change, which are at most half of all."""
+
+    seeds: int
+    all_seeds: int
+    a: float  # the baseline's median over these seeds
+    b: float  # the side's
+
+    @property
+    def in_runs(self) -> str:
+        return f"in {self.seeds} of {self.all_seeds} runs"
+
+
+def minority_of(values: Values, level: Callable[[float], float] = float, *, least: float = 0.0) -> Minority | None:
+    """The seeds that have at least half of the mean change; None if most have, or if all have a change that matters.
+
+    Args:
+        level: puts a value on the scale on which it was tested.
+        least: the smallest change that matters, on that scale.
+    """
+    if not values.a or not values.b:
+        return None
+    pairs = _pairs(values, level)
+    changes = [level(b) - level(a) for a, b in pairs]
+    if fmean(changes) < 0:
+        changes = [-change for change in changes]
+    half = fmean(changes) / 2
+    if not half or median_low(changes) >= half or min(changes) > least:
+        return None
+    changed = [pair for pair, change in zip(pairs, changes, strict=True) if change >= half]
+    return Minority(
+        seeds=len(changed),
+        all_seeds=len(pairs),
+        a=median(a for a, _ in changed),
+        b=median(b for _, b in changed),
+    )
+
+
+def _pairs(values: Values, level: Callable[[float], float]) -> list[tuple[float, float]]:
+    """Each seed's values on both sides. Without pairs, the side that varies more is held against the other's median."""
+    if values.paired:
+        return list(zip(values.a, values.b, strict=True))
+    range_a, range_b = (abs(level(max(side)) - level(min(side))) for side in (values.a, values.b))
+    if range_a > range_b:
+        return [(a, median(values.b)) for a in values.a]
+    return [(median(values.a), b) for b in values.b]

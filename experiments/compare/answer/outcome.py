@@ -1,0 +1,306 @@
+"""The verdict on each side of a comparison, as data. Its sentence, the gate and the JSON all follow from it.
+
+A verdict has the side's findings from all parts, and what is left open: what could not be compared, and what the seeds
+are too few to decide. A finding is confirmed if it is at least probable, and otherwise only possible. It is unearned if
+it favours a side that was spared a step of the faults.
+
+There are three degrees of a loss that is not confirmed: a possible finding; worse values without any finding
+(`look_worse`); and an interval that merely leaves room for one (`may_be_worse`). Each keeps a gate from passing, and
+the first two keep a side from being called better.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, Literal, NamedTuple, TypeAlias
+
+from splitbrain.experiments.compare.answer.doubts import (
+    FEW_REQUESTS,
+    fewest_seeds,
+    has_few_requests,
+    lacks_intervals,
+    lacks_seeds,
+)
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.findings import judged_title
+from splitbrain.experiments.compare.answer.quotes import quoted_findings
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow
+from splitbrain.experiments.compare.users.user_changes import Certainty
+from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_titles import title_of
+
+OF_USERS = "what users saw"
+Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]
+_TitledRow: TypeAlias = tuple[MetricRow, str]  # a metric or an anomaly, and its name for people
+
+
+class OpenQuestion(NamedTuple):
+    """Something of which the seeds can't tell whether it changed."""
+
+    title: str
+    metric: str = ""  # its name with any labels, if it is a metric
+
+    @property
+    def title_in_json(self) -> str:
+        """Scripts know the metric `availability` by its earlier title, `answered`."""
+        metric, labels = MetricName.parse(self.metric)
+        if metric == "availability":
+            return title_of(str(MetricName("answered", labels)))
+        return self.title
+
+
+class SideVerdict(NamedTuple):
+    """The verdict on one side against the baseline."""
+
+    of: str  # the side's letter
+    side: str  # the side's title
+    baseline: str  # the baseline's title
+    findings: tuple[Finding, ...]  # by their rank
+    not_compared: tuple[str, ...]  # a clause for each thing that could not be compared, with the reason
+    undecided: tuple[OpenQuestion, ...]  # what the seeds are too few for, besides the findings that are only possible
+    may_be_worse: tuple[str, ...]  # the titles of what is undecided and leaves room for a loss
+    seeds: int  # the number of seeds of the side that has fewer
+    is_identical: bool
+    not_tested: tuple[str, ...] = ()  # the clauses of `not_compared` that name a step which one side was spared
+    unearned: tuple[Finding, ...] = ()  # confirmed, but in favour of such a side; only a gate counts them
+    look_worse: tuple[str, ...] = ()  # the titles of what is undecided, and has worse values than the baseline
+    unknown_words: frozenset[str] = frozenset()  # the directions of the large changes that lag leaves open
+
+    def confirmed(self, word: str) -> tuple[Finding, ...]:
+        """The findings that are at least probable, in one direction: worse, better or changed."""
+        return tuple(finding for finding in self.findings if finding.word == word and finding.is_confirmed)
+
+    def gated(self, word: str) -> tuple[Finding, ...]:
+        """The findings in one direction that fail a gate. The unearned ones do too: an untested step is no excuse."""
+        unearned = tuple(finding for finding in self.unearned if finding.word == word)
+        return self.confirmed(word) + unearned
+
+    @property
+    def gains(self) -> tuple[Finding, ...]:
+        return self.confirmed("better")
+
+    @property
+    def losses(self) -> tuple[Finding, ...]:
+        return self.confirmed("worse")
+
+    @property
+    def possible(self) -> tuple[Finding, ...]:
+        return tuple(finding for finding in self.findings if not finding.is_confirmed)
+
+    @property
+    def contrary(self) -> tuple[Finding, ...]:
+        """The possible losses of a side with only gains, or the possible gains of one with only losses."""
+        if self.gains and not self.losses:
+            return tuple(finding for finding in self.possible if finding.word == "worse")
+        if self.losses and not self.gains:
+            return tuple(finding for finding in self.possible if finding.word == "better")
+        return ()
+
+    @property
+    def outcome(self) -> Outcome:
+        """The verdict in one word. It is `different` if only metrics without a better direction changed.
+
+        A gain beside a loss that may be real is undecided. A loss is never excused by a gain that may be chance.
+        Either is undecided beside a large change the other way that the machine's lag leaves open.
+        """
+        if self.losses and self.gains:
+            return "trade"
+        if self.losses:
+            return "undecided" if "better" in self.unknown_words else "worse"
+        if self.gains:
+            return "undecided" if self.contrary or self.look_worse or "worse" in self.unknown_words else "better"
+        if self.confirmed("changed"):
+            return "different"
+        if self.possible or self.undecided or self.not_compared:
+            return "undecided"
+        return "identical" if self.is_identical else "same"
+
+    def to_json(self) -> dict[str, Any]:
+        """The verdict as plain values."""
+        undecided = [OpenQuestion(finding.title, finding.metric) for finding in self.possible]
+        undecided += self.undecided
+        return {
+            "side": self.side,
+            "baseline": self.baseline,
+            "outcome": self.outcome,
+            "losses": [finding.to_json() for finding in self.losses],
+            "gains": [finding.to_json() for finding in self.gains],
+            "changes": [finding.to_json() for finding in self.confirmed("changed")],
+            "undecided": list(dict.fromkeys(question.title_in_json for question in undecided)),
+            "not_compared": list(self.not_compared),
+        }
+
+
+def verdicts_of(comparison: Comparison) -> list[SideVerdict]:
+    """A verdict for each side but the first, over all parts. They are computed once for each comparison."""
+    letters = [side.letter for side in comparison.sides[1:]]
+    for letter in letters:
+        if letter not in comparison.verdict_cache:
+            comparison.verdict_cache[letter] = verdict_in(comparison, comparison.parts, letter)
+    return [comparison.verdict_cache[letter] for letter in letters]
+
+
+def verdict_in(comparison: Comparison, among: Sequence[Comparison], letter: str) -> SideVerdict:
+    """The verdict on one side in some parts of a comparison."""
+    parts = [part for part in among if _has_side(part, letter)]
+    findings = [finding for part in parts for finding in quoted_findings(comparison, part, letter)]
+    findings.sort(key=lambda finding: finding.rank)
+
+    voting_rows = _voting_rows(parts, letter)
+    undecided_rows = [(row, title) for row, title in voting_rows if row.word in UNDECIDED and not row.looks]
+    possible_losses = [(row, title) for row, title in undecided_rows if _may_be_worse(row)]
+    unknown = [change for part in parts for change in part.due_to_lag if change.of == letter]
+    not_tested = tuple(_clauses_on_spared_steps(parts, letter))
+    return SideVerdict(
+        of=letter,
+        side=comparison.title(letter),
+        baseline=comparison.title("a"),
+        findings=_earned(findings),
+        not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *_clauses_on_unknowns(parts, letter, voting_rows)),
+        undecided=_undecided(parts, letter, undecided_rows),
+        may_be_worse=_titles_of_possible_losses(parts, letter, possible_losses),
+        seeds=fewest_seeds(comparison, letter),
+        is_identical=_is_identical(parts, letter),
+        not_tested=not_tested,
+        unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
+        look_worse=_titles_of_worse_values(parts, letter, possible_losses),
+        unknown_words=frozenset(change.word for change in unknown if change.is_large),
+    )
+
+
+def _has_side(part: Comparison, letter: str) -> bool:
+    return any(side.letter == letter for side in part.sides)
+
+
+def _voting_rows(parts: Sequence[Comparison], letter: str) -> list[_TitledRow]:
+    """Each metric and anomaly that enters a side's verdict."""
+    titled_rows = []
+    for part in parts:
+        anomaly_titles = {row: anomaly.title for anomaly, row in part.anomalies}
+        for row in part.voting:
+            if row.of == letter:
+                titled_rows.append((row, anomaly_titles.get(row) or title_of(row.name)))
+    return titled_rows
+
+
+def _earned(findings: Sequence[Finding]) -> tuple[Finding, ...]:
+    """The findings without the unearned ones, so that no side wins by a step that it was spared.
+
+    If the side has a confirmed gain, its unearned losses remain as possible ones, since it may be a trade after all.
+    """
+    earned = [finding for finding in findings if not finding.is_unearned]
+    if any(finding.word == "better" and finding.is_confirmed for finding in earned):
+        for finding in findings:
+            if finding.is_unearned and finding.word == "worse":
+                earned.append(finding._replace(certainty=Certainty.POSSIBLE))
+    return tuple(earned)
+
+
+def _undecided(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[OpenQuestion, ...]:
+    """What the users saw, if the seeds can't decide that, and then the metrics of these undecided rows."""
+    undecided = []
+    if any(lacks_seeds(part, letter) for part in parts):
+        undecided.append(OpenQuestion(OF_USERS))
+    undecided += [OpenQuestion(title, row.name) for row, title in rows]
+    return tuple(dict.fromkeys(undecided))
+
+
+def _may_be_worse(row: MetricRow) -> bool:
+    """Whether the interval of an undecided metric leaves room for a loss that matters."""
+    if not row.better:
+        return False
+    is_always_zero = row.spread_b is not None and not row.spread_b.high
+    if row.better == "lower" and is_always_zero:
+        return False
+    if row.least_is == "absolute":
+        low, high = row.difference_low, row.difference_high
+        lowest_harmless, highest_harmless = -row.least, row.least
+    else:
+        low, high = row.low, row.high
+        lowest_harmless, highest_harmless = 1 / (1 + row.least), 1 + row.least
+    if low is None or high is None:
+        return True
+    return high > highest_harmless if row.better == "lower" else low < lowest_harmless
+
+
+def _titles_of_possible_losses(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[str, ...]:
+    """The measures of users that may be worse, and then the titles of these rows."""
+    titles = []
+    if any(lacks_intervals(part, letter) for part in parts):  # without intervals, any measure may be worse
+        titles.append(OF_USERS)
+    else:
+        for part in parts:
+            if letter in part.undecided:
+                titles += part.undecided[letter].may_be_worse
+    titles += [title for _, title in rows]
+    return tuple(dict.fromkeys(titles))
+
+
+def _titles_of_worse_values(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[str, ...]:
+    """The checks, the measures of users, and those of these rows, that show a loss which no test confirms."""
+    titles: list[str] = []
+    for part in parts:
+        for judged in part.judged:
+            if judged.of == letter and judged.word == "unknown" and judged.b is False:
+                titles.append(judged_title(judged))
+        if letter in part.undecided:
+            titles += part.undecided[letter].look_worse
+    titles += [title for row, title in rows if _has_worse_values(row)]
+    return tuple(dict.fromkeys(titles))
+
+
+def _has_worse_values(row: MetricRow) -> bool:
+    """Whether a metric's median is worse by a change that matters, or only the side has what should not occur."""
+    if row.spread_a is None or row.spread_b is None:
+        return False
+    if row.better == "lower" and row.spread_b.high and not row.spread_a.high:
+        return True
+    a, b = row.spread_a.median, row.spread_b.median
+    loss = b - a if row.better == "lower" else a - b
+    return loss > (row.least if row.least_is == "absolute" else row.least * abs(a))
+
+
+def _metric_words(parts: Sequence[Comparison], letter: str) -> set[str]:
+    """The classifications of a side's shown metrics that have a value on both sides."""
+    words: set[str] = set()
+    for part in parts:
+        words.update(row.word for row in part.shown if row.of == letter)
+    return words - {"not comparable"}
+
+
+def _is_identical(parts: Sequence[Comparison], letter: str) -> bool:
+    return _metric_words(parts, letter) == {"identical"}
+
+
+def _clauses_on_spared_steps(parts: Sequence[Comparison], letter: str) -> Iterator[str]:
+    """A clause for each of the two sides that was spared a step, with the first such step: `raft was not tested`."""
+    for spared_letter in ("a", letter):
+        spared_parts, records = [], []
+        for part in parts:
+            for spared in part.spared:
+                if spared.of == letter and spared.side == spared_letter:
+                    spared_parts.append(part)
+                    records.append(spared)
+        if not spared_parts:
+            continue
+        first_part = spared_parts[0]
+        points = listed([part.point_title for part in spared_parts], most=2)
+        where = f" in {points}" if first_part.point else ""
+        side, step = first_part.title(spared_letter), records[0].step
+        if records[0].is_undone_command:  # its cell says why
+            yield f"{side} did not carry out {step.subject if len(spared_parts) == 1 else step.fault}{where}"
+        else:
+            yield f"{side} was not tested{where} ({step.text})"
+
+
+def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: Sequence[_TitledRow]) -> Iterator[str]:
+    """A clause for each kind of thing that the runs don't show."""
+    if any(has_few_requests(part, letter) for part in parts):
+        yield FEW_REQUESTS
+    unknown: list[str] = []
+    for part in parts:
+        unknown += [row.name for row in part.judged if row.of == letter and row.word == "unknown"]
+    unknown += [title for row, title in voting_rows if row.word == "unknown"]
+    if unknown:
+        yield f"these runs don't show whether {listed(list(dict.fromkeys(unknown)))} changed"
+    if not _metric_words(parts, letter):
+        yield "no metric has a value on both sides"

@@ -1,0 +1,224 @@
+"""Turns the changed cells of the table of users into findings: the main gain and the main loss of each measure.
+
+That table has a section for each measure (such as downtime or latency p50) and period, a row for each group of users,
+and a column for each side. A move is a cell that differs from the baseline's. Moves that only follow from something
+else are dropped; of the others, the largest of each measure and direction becomes a finding.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from splitbrain.actors.routing import LATE_MARGIN_NS
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.leaders import ends_with_other_leader
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sides.pairing import is_closed_loop
+from splitbrain.experiments.compare.users.measures import (
+    ANSWERED,
+    DOWNTIME,
+    LATENCIES,
+    MEAN,
+    MEASURES,
+    MEDIAN,
+    SERVED,
+    THROUGHPUT,
+    Measure,
+    quoted_measure,
+)
+from splitbrain.experiments.compare.users.periods import STEADY
+from splitbrain.experiments.compare.users.user_changes import CellChange, Section, UserRow
+from splitbrain.experiments.compare.words import has_lag_bound, side_texts
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
+from splitbrain.experiments.results.store import StoredRun
+
+ALL_USERS = "all users"
+LONGER = 1.2  # one side's outage counts as longer if it is more than this many times the other's
+LATE_MARGIN_MS = LATE_MARGIN_NS / 1e6
+
+
+class _Move(NamedTuple):
+    """A cell of the table of users that changed."""
+
+    section: Section
+    row: UserRow
+    change: CellChange
+
+    @property
+    def measure(self) -> Measure:
+        return self.section.measure
+
+    @property
+    def is_confirmed(self) -> bool:
+        """Whether the change is at least probable, which gives its cell a mark."""
+        return bool(self.change.mark)
+
+    @property
+    def is_before_faults(self) -> bool:
+        return self.section.phase == STEADY and not self.section.is_joined
+
+    @property
+    def is_after_first_fault(self) -> bool:
+        """Whether its period is that of a fault or a later one, and not the whole run."""
+        return self.section.phase not in ("", STEADY)
+
+    @property
+    def rank(self) -> tuple[bool, bool, float, str]:
+        """A key by which the move that says most about its measure is the highest."""
+        levels = abs(self.change.levels)
+        if self.measure is DOWNTIME:
+            # Downtime adds up, so a total over several windows says more than any one of them.
+            return self.is_confirmed, self.section.is_joined, levels, self.row.title
+        # For other measures, a long period says more only if the change holds in most of its windows.
+        extent = levels * self.row.share * self.section.seconds
+        return self.is_confirmed, self.change.is_even, extent, self.row.title
+
+
+def findings_on_users(part: Comparison, letter: str) -> Iterator[Finding]:
+    """For each measure and direction in which a side moved, the finding of its main cell."""
+    column = [side.letter for side in part.sides].index(letter)
+    moves = _moves_in_column(part, column)
+    if ends_with_other_leader(part, letter):
+        moves = _without_latencies_due_to_election(moves)
+    moves = [move for move in moves if not _is_latency_due_to_failures(move, moves, column)]
+    moves = [move for move in moves if not _repeats_a_percentile(move, moves)]
+    moves = _without_downtime_against_throughput(moves, part, letter)
+    for measure in MEASURES:
+        for word in ("worse", "better"):
+            similar_moves = [move for move in moves if move.measure is measure and move.change.word == word]
+            if similar_moves:
+                yield _finding(similar_moves, part, column)
+
+
+def _moves_in_column(part: Comparison, column: int) -> list[_Move]:
+    moves = []
+    for section in (*part.users, *part.failovers):
+        for row in section.rows:
+            if change := row.changes[column]:
+                moves.append(_Move(section, row, change))
+    return moves
+
+
+def _repeats_a_percentile(move: _Move, moves: Sequence[_Move]) -> bool:
+    """Whether a mean latency only says what a p50 or a p99 says at least as surely."""
+    if move.measure is not MEAN:
+        return False
+    percentiles = [other for other in moves if other.measure in LATENCIES and other.change.word == move.change.word]
+    return any(other.is_confirmed or not move.is_confirmed for other in percentiles)
+
+
+def _without_latencies_due_to_election(moves: Sequence[_Move]) -> list[_Move]:
+    """Keep a move of a latency only if some latency had moved in that direction before the faults.
+
+    This is for sides whose new leaders fell into different regions by chance, which changes the latencies by itself.
+    """
+    words_before_faults = {move.change.word for move in moves if move.measure in LATENCIES and move.is_before_faults}
+    latencies = (*LATENCIES, MEAN)
+    return [move for move in moves if move.measure not in latencies or move.change.word in words_before_faults]
+
+
+def _is_latency_due_to_failures(move: _Move, moves: Sequence[_Move], column: int) -> bool:
+    """Whether a latency moved only because unanswered requests count as the slowest, and those have a move too."""
+    if move.measure not in LATENCIES:
+        return False
+    answered_only = move.row.quoted  # each side's latency without its unanswered requests
+    if answered_only == move.row.spreads:
+        return False
+    if _medians_show_change(move, move.measure, answered_only[0], answered_only[column]):
+        return False
+    failures = [other for other in moves if other.measure in (ANSWERED, SERVED, DOWNTIME)]
+    return any(failure.change.kind == move.change.kind for failure in failures)
+
+
+def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, letter: str) -> list[_Move]:
+    """Drop the moves of downtime that contradict a confirmed change of a closed loop's throughput.
+
+    The side whose throughput fell gains nothing by less downtime, since its clients may all wait just short of the
+    limit for a late answer. If that side is the baseline, the other's downtime is no loss either, unless the other has
+    the longer time without answers.
+    """
+    pair = part.matched.get(letter)
+    if not pair or not any(is_closed_loop(run) for run in pair.b):
+        return moves
+    word = _direction_of_throughput(part, letter)
+    if not any(move.measure is THROUGHPUT and move.change.word == word and move.is_confirmed for move in moves):
+        return moves
+    if word == "better" and _outage_ms(pair.b) > max(LONGER * _outage_ms(pair.a), LATE_MARGIN_MS):
+        return moves
+    return [move for move in moves if move.measure not in (DOWNTIME, SERVED) or move.change.word == word]
+
+
+def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
+    """Whether a side's throughput over the whole run is `worse` or `better`; None if a value is missing."""
+    for row in part.metrics:
+        if row.of == letter and row.name == THROUGHPUT.metric and row.a is not None and row.b is not None:
+            return "worse" if row.b < row.a else "better"
+    return None
+
+
+def _outage_ms(runs: Sequence[StoredRun]) -> float:
+    """The longest time without answers that a cell would state for these runs."""
+    result = whole([(run.plan, run.summary) for run in runs if run.summary])
+    outage = longest_outage(result)
+    return outage.length_ms if outage else 0
+
+
+def _finding(moves: Sequence[_Move], part: Comparison, column: int) -> Finding:
+    """The finding for the moves of one measure in one direction."""
+    main = _main_move(moves)
+    row = main.row
+    spreads = row.quoted if main.measure in LATENCIES else row.spreads
+    finding = Finding(
+        word=main.change.word,
+        certainty=max(move.change.certainty for move in moves),
+        kind="users",
+        name=main.measure.name,
+        title=main.measure.title,
+        texts=_value_texts(main, [side.letter for side in part.sides], column),
+        values=(_median(spreads[0]), _median(spreads[column])),
+        point=part.point_title,
+        measure=main.measure,
+        users="" if row.title == ALL_USERS else row.title,
+        when=main.section.when,
+        size=abs(main.change.levels) * row.share,
+        has_others=any(move.row.title != row.title and move.is_confirmed for move in moves),
+        has_lag=has_lag_bound((spreads[0], spreads[column])),
+    )
+    measure, minority = quoted_measure(main.measure), row.minorities[column]
+    # The quoted values are not always the tested ones, and may have moved the other way.
+    if minority and (measure.level(minority.b) - measure.level(minority.a)) * main.change.levels > 0:
+        return finding.of_minority(minority, part.sides[column].letter, measure.text)
+    return finding
+
+
+def _median(spread: OverSeeds | None) -> float | None:
+    return spread.median if spread else None
+
+
+def _main_move(moves: Sequence[_Move]) -> _Move:
+    """The move of one measure that has the highest rank.
+
+    If a median latency did not move before the faults, a period of the faults describes it better than the whole run.
+    """
+    if moves[0].measure is MEDIAN and not any(move.is_before_faults for move in moves):
+        later_moves = [move for move in moves if move.is_after_first_fault and move.is_confirmed]
+        if later_moves:
+            moves = later_moves
+    return max(moves, key=lambda move: move.rank)
+
+
+def _value_texts(move: _Move, letters: Sequence[str], column: int) -> dict[str, str]:
+    """By letter, each side's median, or its range if the medians don't show the change."""
+    measure = quoted_measure(move.measure)
+    spreads = move.row.quoted
+    as_range = not _medians_show_change(move, measure, spreads[0], spreads[column])
+    return side_texts(dict(zip(letters, spreads, strict=True)), measure.text, as_range=as_range)
+
+
+def _medians_show_change(move: _Move, measure: Measure, baseline: OverSeeds | None, side: OverSeeds | None) -> bool:
+    """Whether two medians of a measure read differently, and lie in the direction of a move."""
+    if not baseline or not side or measure.text(baseline.median) == measure.text(side.median):
+        return False
+    levels = measure.level(side.median) - measure.level(baseline.median)
+    return levels * move.change.levels > 0  # both have the same sign

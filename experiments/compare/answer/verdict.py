@@ -1,0 +1,70 @@
+"""The verdict of a comparison as all views print it, and its keys in the JSON."""
+
+from typing import Any
+
+import msgspec
+
+from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
+from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.sentences import sentence, sentences
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sides.scenarios import cell_records
+
+
+def verdict(comparison: Comparison) -> list[str]:
+    """The sentences on the sides, and one on each doubt."""
+    doubts = (f"{text[:1].upper()}{text[1:]}." for text in _doubts(comparison))
+    return [*sentences(verdicts_of(comparison)), *doubts]
+
+
+def _doubts(comparison: Comparison) -> list[str]:
+    """At most one clause each on an untested step, on another doubt, and on a single seed."""
+    verdicts = verdicts_of(comparison)
+    doubts = []
+    for side in verdicts:
+        if side.unearned and side.not_tested:
+            doubts.append(f"not all was compared: {side.not_tested[0]}")
+            break
+
+    all_have_losses = all(side.outcome in ("trade", "worse") for side in verdicts)
+    if grave_doubt := doubt_of(comparison, with_seeds=False):
+        doubts.append(grave_doubt)
+    elif not all_have_losses:  # more evidence would not make a side with a loss pass
+        gaps = [gap for side in verdicts for gap in side.not_compared]
+        doubts.append(f"not all was compared: {gaps[0]}" if gaps else doubt_of(comparison))
+
+    if any(side.seeds == 1 and side.findings for side in verdicts):
+        doubts.append(ONE_SEED)
+    return [doubt for doubt in dict.fromkeys(doubts) if doubt]
+
+
+def result(comparison: Comparison) -> str:
+    """The verdict as one paragraph."""
+    return " ".join(verdict(comparison))
+
+
+def headline(comparison: Comparison, of: str) -> str:
+    """The verdict on one side."""
+
+    def narrowed(part: Comparison) -> Comparison:
+        return msgspec.structs.replace(
+            part,
+            sides=tuple(side for side in part.sides if side.letter in ("a", of)),
+            points=tuple(map(narrowed, part.points)),
+        )
+
+    return result(narrowed(comparison))
+
+
+def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:
+    """The verdict on each side as plain values, with its sentence under `text`."""
+    return [{**side.to_json(), "text": sentence(side)} for side in verdicts_of(comparison)]
+
+
+def in_words(comparison: Comparison) -> dict[str, Any]:
+    """The keys of the JSON that hold verdicts: `result`, `outcomes`, and the cells of scenarios with their `change`."""
+    comparison = comparison.with_released_titles()
+    keys: dict[str, Any] = {"result": result(comparison), "outcomes": outcome_records(comparison)}
+    if comparison.survival:
+        keys["scenarios"] = {"cells": list(cell_records(comparison))}
+    return keys

@@ -1,0 +1,89 @@
+"""The blocks of many designs: one for the time without a fault, and one for each step or scenario."""
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import NamedTuple
+
+from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.table import DesignTable
+from splitbrain.experiments.results.harms.blocks.block import Block, Remark
+from splitbrain.experiments.results.harms.blocks.builder import block_of, blocks_of
+from splitbrain.experiments.results.harms.blocks.worst_places import worst_place_block
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table.harm_table import CALM, HarmTable
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
+from splitbrain.experiments.results.overview.heads import first_leaders
+from splitbrain.experiments.results.survival.builder import table_of
+from splitbrain.experiments.results.survival.fault_variants import as_scenario
+from splitbrain.experiments.results.survival.harm_table import harm_table
+
+MOST_BLOCKS = 12  # of failures at their places; beyond that, each failure gets one
+
+
+class Steps(NamedTuple):
+    """The table of harms of some rows of the table of designs."""
+
+    rows: Sequence[DesignRow]
+    corner: str  # above their names, which are the designs of the table of harms
+    harms: HarmTable
+
+    @property
+    def has_many_places(self) -> bool:
+        return len(self.harms.rows) > MOST_BLOCKS and any(row.where for row in self.harms.rows)
+
+
+def steps_of(table: DesignTable) -> list[Steps]:
+    """One entry, unless the sides share several variants, or only some of them ran under scenarios."""
+    corner, names = table.short_names
+    names_and_rows_by_kind: dict[tuple[str, bool], list[tuple[str, DesignRow]]] = {}
+    for name, row in zip(names, table.rows, strict=True):
+        names_and_rows_by_kind.setdefault((row.point, row.has_failures), []).append((name, row))
+    steps = []
+    for names_and_rows in names_and_rows_by_kind.values():
+        designs, rows = zip(*names_and_rows, strict=True)
+        steps.append(Steps(rows, corner, _harm_table(rows)._replace(designs=designs)))
+    return steps
+
+
+def all_blocks(steps: Steps) -> list[Block]:
+    """A block for each row of the table of harms."""
+    return [_completed(block, steps) for block in blocks_of(steps.harms)]
+
+
+def shown_blocks(steps: Steps) -> list[Block]:
+    """The same, unless the places of the failures make them too many to read."""
+    if not steps.has_many_places:
+        return all_blocks(steps)
+    blocks = blocks_of(steps.harms._replace(rows=()))
+    for _, of_failure in groupby(steps.harms.rows, key=lambda row: (row.names, row.titles)):
+        rows = list(of_failure)
+        blocks.append(worst_place_block(rows, steps.harms) if len(rows) > 1 else block_of(rows[0], steps.harms))
+    return [_completed(block, steps) for block in blocks]
+
+
+def _completed(block: Block, steps: Steps) -> Block:
+    """A block with what only the table of designs knows."""
+    if block.title == CALM:
+        block = block._replace(remarks=(*block.remarks, *_first_leaders(steps.rows)))
+    point = steps.rows[0].point
+    return block._replace(title=f"{point}: {block.title}" if point else block.title, corner=steps.corner)
+
+
+def _harm_table(rows: Sequence[DesignRow]) -> HarmTable:
+    runs_by_letter = {row.letter: _runs_of(row) for row in rows}
+    if not rows[0].has_failures:
+        return table_by_fault(runs_by_letter)
+    for letter, runs in runs_by_letter.items():
+        runs_by_letter[letter] = [(plan if plan.scenario else as_scenario(plan), summary) for plan, summary in runs]
+    return harm_table(table_of(runs_by_letter))
+
+
+def _runs_of(row: DesignRow) -> list[Run]:
+    return [run for case in row.cases for run in case.runs]
+
+
+def _first_leaders(rows: Sequence[DesignRow]) -> Iterator[Remark]:
+    """The latency of a region depends on whether it has the leader."""
+    for index, row in enumerate(rows):
+        if regions := first_leaders(_runs_of(row)):
+            yield Remark(index, f"first leader in {regions}")

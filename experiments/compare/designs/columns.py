@@ -1,0 +1,285 @@
+"""Chooses the columns of the table of designs that the JSON and data frames have.
+
+A row is one design. It has a *case* for each failure that it ran under (`design_rows.py`), and shows the value of its
+worst case. A *calm* case has no fault. Clients in a *closed loop* wait for each answer before they send again; those
+in an *open loop* send at a fixed rate.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import Literal
+
+from splitbrain.experiments.compare.designs import values as design_values
+from splitbrain.experiments.compare.designs.best import CLEAR_FACTOR, with_best
+from splitbrain.experiments.compare.designs.rows import Case, DesignRow
+from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value, WorstSeed
+from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
+from splitbrain.experiments.compare.metrics.anomalies import Stated, anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
+from splitbrain.experiments.compare.sides.pairing import is_closed_loop
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.results.overview.check_results import other_expectations
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
+from splitbrain.experiments.results.store import StoredRun, Summary
+
+SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
+LEAST_WITH_SLOWNESS = 5  # sides; releases have these columns from so many on
+OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
+
+
+def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[DesignColumn]:
+    """The columns for the metrics that the user `requested`, or else the usual ones that have a value.
+
+    Checks count in every verdict, so one that fails always has a column.
+    """
+    requested_columns = [metric_column(name, rows) for name in requested]
+    columns = [with_best(column, rows) for column in requested_columns or _usual_columns(rows)]
+    if len({row.seeds for row in rows}) > 1:
+        seed_counts = tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)
+        columns.insert(0, DesignColumn("seeds", "seeds", seed_counts))
+    columns += _verdict_columns(rows)
+    return [column for column in columns if column.name in requested or _has_text(column.values)]
+
+
+def _has_text(values: Sequence[Value]) -> bool:
+    return any(value.text for value in values)
+
+
+def passed_checks(rows: Sequence[DesignRow]) -> list[str]:
+    """The names of the checks that every run passes."""
+    summaries = _summaries_in(rows)
+    return [check for check in summaries[0].verdicts if _passes_in_all(check, summaries)]
+
+
+def _passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
+    return all(check in summary.verdicts and summary.verdicts[check].valid is True for summary in summaries)
+
+
+def runs_in(rows: Sequence[DesignRow]) -> list[StoredRun]:
+    return [run for row in rows for run in row.runs]
+
+
+def _summaries_in(rows: Sequence[DesignRow]) -> list[Summary]:
+    return [run.summary for run in runs_in(rows) if run.summary]
+
+
+def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
+    """The metrics that the experiment's file names, then what the users got, then the anomalies. None comes twice."""
+    named_metrics = judged_metrics(runs_in(rows))
+    named_columns = [metric_column(name, rows) for name in named_metrics]
+    columns = list(named_columns)
+    columns += [column for column in _service_columns(rows) if column.name not in named_metrics]
+    # A metric and a loss may count the same anomaly under different names, so their numbers are compared.
+    shown_counts = [column.numbers for column in named_columns if anomaly_of_metric(column.name)]
+    columns += [column for column in anomaly_columns(rows) if column.numbers not in shown_counts]
+    return columns
+
+
+def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """What the users got: availability, outages and latency, and further columns where they tell something."""
+    yield metric_column(ANSWERED, rows)
+    refused = worst_case_column("refused_share", "refused", rows, design_values.refused_value, metric=ANSWERED)
+    if refused.occurs:
+        yield refused
+    yield worst_case_column(NO_ANSWERS, "no answers", rows, design_values.outage_value, metric=OUTAGE)
+    yield metric_column(P50, rows)
+    yield metric_column(P99, rows)
+    if _throughputs_differ(rows):
+        yield metric_column(THROUGHPUT, rows)
+    if len({row.letter for row in rows}) >= LEAST_WITH_SLOWNESS:
+        yield from _slowness_columns(rows)
+    stale = metric_column(STALE, rows)
+    if stale.differs:
+        yield stale
+
+
+def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """Slowness under faults, for programs; screens have it in their blocks. A whole run's percentiles can hide it."""
+    slow = worst_case_column(SLOW, "slow", rows, design_values.slow_value, metric=ANSWERED)
+    if slow.occurs:
+        yield slow
+    if any(_has_harmed_throughput(summary) for summary in _summaries_in(rows)):
+        value_of = design_values.lowest_rate_value
+        yield worst_case_column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
+
+
+def _has_harmed_throughput(summary: Summary) -> bool:
+    if not summary.impact:
+        return False
+    return any(harm.throughput_ops_s is not None for harm in summary.impact.harms)
+
+
+def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False) -> DesignColumn:
+    """A metric in each row's worst case; or in its calm case, if it measures a design's cost and not a harm."""
+    plans = [run.plan for run in runs_in(rows)]
+    title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
+    better = metric_definition(name).better
+    value_of = partial(design_values.metric_value, name)
+    # A metric that is better in neither direction has no worst case.
+    if is_cost or not better or MetricName.parse(name).metric in OF_CALM_RUN:
+        calm_values = _calm_values(rows, value_of)
+        if _has_text(calm_values):
+            calm_values = tuple(
+                _with_worst_seed(value, [(value, "")], row, better=better, metric=name)
+                for value, row in zip(calm_values, rows, strict=True)
+            )
+            column = DesignColumn(name, f"{title} without a fault", calm_values, better, metric=name, is_calm=True)
+            return column._replace(subject=title)
+    return worst_case_column(name, title, rows, value_of, better=better, metric=name)
+
+
+def _calm_values(rows: Sequence[DesignRow], value_of: Callable[[Case], Value]) -> tuple[Value, ...]:
+    """The value of each row's calm case; empty if a row has none, or if no row ran under several scenarios."""
+    cases = [_calm_or_first_case(row) for row in rows]
+    if all(case.is_calm for case in cases) and any(row.has_failures for row in rows):
+        return tuple(value_of(case) for case in cases)
+    return ()
+
+
+def worst_case_column(
+    name: str,
+    title: str,
+    rows: Sequence[DesignRow],
+    value_of: Callable[[Case], Value],
+    *,
+    better: Literal["higher", "lower", ""] = "lower",
+    metric: str = "",
+) -> DesignColumn:
+    values = []
+    for row in rows:
+        by_case = [(value_of(case), case) for case in row.cases]
+        by_failure = [(value, case.failure if row.has_failures else "") for value, case in by_case]
+        values.append(_with_worst_seed(_worst_value(by_case, better), by_failure, row, better=better, metric=metric))
+    return DesignColumn(name, title, tuple(values), better, metric)
+
+
+def _with_worst_seed(
+    shown: Value, by_failure: Sequence[tuple[Value, str]], row: DesignRow, *, better: str, metric: str
+) -> Value:
+    """A value with the worst seed under any failure, if that is worse by a change of `metric` that matters."""
+    seeds: list[WorstSeed] = []
+    for value, failure in by_failure:
+        seeds += (WorstSeed(seed_value, failure) for seed_value in value.seed_values)
+    if not seeds or not better or shown.number is None or is_set_by_arrivals(metric, row.runs):
+        return shown
+    sign = -1 if better == "higher" else 1
+    worst = max(seeds, key=lambda seed: sign * seed.value.number)
+    is_stated = worst.value.text == shown.text or worst.value.number == shown.where_lost
+    if is_stated or not differs_enough(metric, shown.number, worst.value.number):
+        return shown
+    shown_failure = next(failure for value, failure in by_failure if value.seed_values is shown.seed_values)
+    if shown.note and worst.failure == shown_failure:  # the note names it already
+        worst = worst._replace(failure="")
+    return shown._replace(worst=worst)
+
+
+def _worst_value(by_case: Sequence[tuple[Value, Case]], better: str) -> Value:
+    """The value of a row's worst case, with the name of its failure unless all cases are alike.
+
+    A loss or a failed check also tells where else it occurs: `3 (machine down; also 2 others)`.
+    """
+    measured = [(value, case) for value, case in by_case if value.text]
+    if not measured:
+        return Value()
+
+    worst, worst_case = max(measured, key=lambda value_and_case: _badness(*value_and_case, better=better))
+    distinct_texts = {value.whole_text for value, _ in measured}
+    if len(distinct_texts) == 1 and len(measured) == len(by_case):
+        return worst
+    also_bad = [case.failure for value, case in measured if value.is_bad and case is not worst_case]
+    if not also_bad:
+        return worst.noted(worst_case.failure)
+    others = also_bad[0] if len(also_bad) == 1 else f"{len(also_bad)} others"
+    return worst.noted(f"{worst_case.failure}; also {others}")
+
+
+def _badness(value: Value, case: Case, *, better: str) -> tuple[float, ...]:
+    """A key that sorts the worst case last.
+
+    Among equal numbers, an unknown result is the worse one, and then one with a note such as `2 of 5 runs`. The calm
+    case wins a tie, so that no failure is blamed for what also happens without one.
+    """
+    number = value.number or 0
+    if better == "higher":
+        number = -number
+    is_unknown = value.number is None
+    return value.is_bad, number, value.where_lost or 0, is_unknown, bool(value.note), case.is_calm
+
+
+def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
+    """Whether the rows' throughputs differ enough to deserve a column."""
+    first_runs = [row.runs[0] for row in rows]
+    has_one_load = len({_load_of(run) for run in first_runs}) == 1
+    if has_one_load and not any(is_closed_loop(run) for run in first_runs):
+        return False  # the throughput would only repeat the availability, with the noise of arrivals
+    values = [design_values.metric_value(THROUGHPUT, _calm_or_first_case(row)) for row in rows]
+    rates_ops_s = [value.number for value in values if value.number is not None]
+    return bool(rates_ops_s) and max(rates_ops_s) > CLEAR_FACTOR * min(rates_ops_s)
+
+
+def _load_of(run: StoredRun) -> str:
+    """The rates that a run's workloads ask for, as a text that a set can hold."""
+    return repr([(workload.settings.get("rate"), workload.settings.get("phases")) for workload in run.plan.workloads])
+
+
+def _calm_or_first_case(row: DesignRow) -> Case:
+    for case in row.cases:
+        if case.is_calm:
+            return case
+    return row.cases[0]
+
+
+def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """A column for each kind of loss or doubling, such as `writes lost`, and then for each other anomaly."""
+    losses: list[Stated] = []
+    for row in rows:
+        for case in row.cases:
+            losses += design_values.losses_in(case).keys()
+    for loss in dict.fromkeys(losses):
+        title = f"{loss.item}s {loss.fate}"
+        yield worst_case_column(title, title, rows, partial(design_values.loss_value, loss), metric=LOST)
+    for anomaly in anomalies_in(runs_in(rows)):
+        if not anomaly.stated:
+            yield metric_column(anomaly.name, rows)
+
+
+def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
+    summaries = _summaries_in(rows)
+    passed = passed_checks(rows)
+    checks = dict.fromkeys(check for summary in summaries for check in summary.verdicts)
+    for check in checks:
+        if check not in passed:
+            title = f"check {check}"
+            column = worst_case_column(title, title, rows, partial(design_values.check_value, check))
+            yield column._replace(kind="check", subject=check)
+    for text in _failed_expectations(summaries):
+        value_of = partial(design_values.expectation_value, text)
+        column = worst_case_column(f"expect {text}", expectation_words(text), rows, value_of)
+        yield column._replace(kind="expectation", subject=column.title)
+    if any(summary.untested_steps for summary in summaries):
+        yield worst_case_column("not tested", _untested_title(summaries), rows, design_values.untested_value)
+
+
+def _untested_title(summaries: Sequence[Summary]) -> str:
+    """A step whose command was refused, or did not finish, is `not done`."""
+    titles = []
+    if any(summary.steps_called_untested for summary in summaries):
+        titles.append("not tested")
+    if any(summary.steps_called_untested != summary.untested_steps for summary in summaries):
+        titles.append("not done")
+    return " or ".join(titles)
+
+
+def _failed_expectations(summaries: Sequence[Summary]) -> list[str]:
+    """The text of each expectation that fails in some run."""
+    texts = []
+    for summary in summaries:
+        for expectation in other_expectations(summary.verdicts, summary.expect):
+            if expectation.holds is False and expectation.text not in texts:
+                texts.append(expectation.text)
+    return texts

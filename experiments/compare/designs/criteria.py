@@ -1,0 +1,158 @@
+"""What the table of designs can be sorted by: its columns, the settings, and any metric of its runs."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.experiments.compare.designs.best import favours_fewer_answers, with_best
+from splitbrain.experiments.compare.designs.columns import metric_column, runs_in
+from splitbrain.experiments.compare.designs.rows import BASELINE, DesignRow
+from splitbrain.experiments.compare.designs.table import DesignTable
+from splitbrain.experiments.compare.designs.values import NO_ANSWERS, DesignColumn
+from splitbrain.experiments.compare.designs.whole_runs import OUTCOME, WORST_SEED
+from splitbrain.experiments.compare.metrics.rows import metric_names
+from splitbrain.experiments.compare.sides.settings import LACKING
+from splitbrain.experiments.compare.sides.setups import setup_of_design
+from splitbrain.experiments.define.spec.amounts import natural_order
+from splitbrain.experiments.measure.metric_name import same_metric
+from splitbrain.experiments.results.harms.blocks.block import Block, Column, Group
+from splitbrain.experiments.results.harms.blocks.usual import USUAL_LATENCY, USUAL_THROUGHPUT
+from splitbrain.experiments.results.overview.readings import ANSWERED, P50, P99
+from splitbrain.experiments.results.store.listed_plans import no_such_name
+from splitbrain.experiments.text.bad_request import BadRequest
+
+OUTCOME_RANKS = {"better": 0, "trade": 1, BASELINE: 2, "undecided": 4, "worse": 5}
+LIKE_BASELINE = 3  # the rank of any other outcome
+ALIASES = {
+    "available": ANSWERED,
+    "p50": P50,
+    "p99": P99,
+    "no_answers": NO_ANSWERS,
+    "created": "when",
+    "created_ns": "when",
+    "started": "when",
+    "on": "fabric",
+    "ok": "result",
+}
+"""Names that work whatever the titles are. Most are those of `list`."""
+
+
+class Criterion(NamedTuple):
+    """A value for each row of the table to sort by."""
+
+    name: str  # for `--sort`
+    title: str
+    values: Sequence[Any]  # comparable with each other; None where a row has none
+    is_higher_better: bool = False
+    favours_fewer_answers: bool = False
+    column: DesignColumn | None = None  # that shows the values
+
+
+def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
+    """By each name and title, what can be read from a table and from its drawing by `whole_runs`."""
+    # The shown columns come first: under scenarios, their p99 is another than that for programs.
+    own = [*map(_of_column, (*table.shown, *table.columns)), *_of_settings(table), *_of_results(table)]
+    own += _of_origins(table.rows)
+    criteria: dict[str, Criterion] = {}
+    for criterion in own:
+        criteria.setdefault(criterion.name, criterion)
+    for criterion in own:
+        criteria.setdefault(criterion.title, criterion)
+    for heading, criterion in _of_drawing(table, drawn):
+        criteria.setdefault(heading, criterion)
+    return criteria
+
+
+def find_criterion(name: str, table: DesignTable, criteria: Mapping[str, Criterion]) -> Criterion:
+    """One of the `criteria`, or else a metric or a setting that the table lacks. Raises BadRequest."""
+    if name in criteria:
+        return criteria[name]
+    metrics = metric_names(runs_in(table.rows))
+    meant = same_metric(name, metrics) or ALIASES.get(name, name)
+    if meant in criteria:
+        return criteria[meant]
+    if meant in metrics:
+        return _of_column(with_best(metric_column(meant, table.rows), table.rows))
+    settings_by_row = [setup_of_design(row.runs).settings for row in table.rows]
+    paths = dict.fromkeys(path for settings in settings_by_row for path in settings)
+    if name in paths:
+        return _of_setting(name, name, [settings.get(name, LACKING) for settings in settings_by_row])
+    raise BadRequest(f"--sort {name}: {no_such_name(name, dict.fromkeys((*criteria, *metrics)), paths)}")
+
+
+def criterion_of_heading(group: Group, column: Column, criteria: Mapping[str, Criterion]) -> Criterion:
+    """What a click on the heading of a drawn column sorts by."""
+    name = column.name or group.name
+    if not column.head and name in criteria:
+        return criteria[name]
+    return criteria[_heading(group, column)]
+
+
+def _heading(group: Group, column: Column) -> str:
+    """As in Markdown."""
+    return f"{group.title}: {column.head}" if column.head else group.title
+
+
+def _of_column(column: DesignColumn) -> Criterion:
+    """Of equal numbers, one that is a failure or only a lower bound counts as the larger."""
+    values = []
+    for value in column.values:
+        number = value.exported_number
+        values.append(None if number is None else (number, value.is_bad, value.is_bound))
+    is_higher_better = column.better == "higher"
+    return Criterion(column.name, column.title, values, is_higher_better, favours_fewer_answers(column), column)
+
+
+def _of_settings(table: DesignTable) -> Iterator[Criterion]:
+    for setting in table.settings:
+        yield _of_setting(setting.path, setting.title, setting.values)
+
+
+def _of_setting(path: str, title: str, texts: Sequence[str]) -> Criterion:
+    return Criterion(path, title, [None if text == LACKING else natural_order(text) for text in texts])
+
+
+def _of_results(table: DesignTable) -> Iterator[Criterion]:
+    """The outcome, and the number of checks and of expectations that fail, and then of those that are unknown."""
+    yield Criterion(OUTCOME, OUTCOME, [OUTCOME_RANKS.get(row.outcome, LIKE_BASELINE) for row in table.rows])
+    for kind in ("check", "expectation"):
+        counts = []
+        for index in range(len(table.rows)):
+            values = [column.values[index] for column in table.shown if column.kind == kind]
+            counts.append((sum(value.is_bad for value in values), sum(value.number is None for value in values)))
+        yield Criterion(f"{kind}s", f"{kind}s", counts)
+
+
+def _of_origins(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
+    """The columns of `list` that mean something for a design."""
+    values_by_name: dict[str, Sequence[Any]] = {
+        "name": [row.place for row in rows],
+        "when": [min(run.origin.created_ns for run in row.runs) for row in rows],
+        "experiment": [row.runs[0].plan.experiment for row in rows],
+        "variant": [row.runs[0].plan.variant for row in rows],
+        "fabric": [row.runs[0].plan.fabric for row in rows],
+        "seed": [min(run.plan.seed for run in row.runs) for row in rows],
+        "result": [all(run.summary and run.summary.ok for run in row.runs) for row in rows],
+    }
+    for name, values in values_by_name.items():
+        yield Criterion(name, name, values)
+
+
+def _of_drawing(table: DesignTable, drawn: Block) -> Iterator[tuple[str, Criterion]]:
+    """Each column of the drawing, at any width. Some exist only there, such as the usual latency of some users."""
+    shown = {column.name: column for column in table.shown}
+    for widest in drawn.groups:
+        for group in widest.forms:
+            for column in group.columns:
+                yield _heading(group, column), _of_drawn_column(group, column, shown.get(column.name))
+
+
+def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) -> Criterion:
+    heading = _heading(group, column)
+    numbers = [entry.number for entry in column.entries]
+    if source is None:
+        return Criterion(heading, heading, numbers, group.name == USUAL_THROUGHPUT, group.name == USUAL_LATENCY)
+    if group.name != WORST_SEED:
+        return _of_column(source)
+    # A worst seed is blank if it is much like the median.
+    numbers = [median if worst is None else worst for worst, median in zip(numbers, source.numbers, strict=True)]
+    return _of_column(source)._replace(name=heading, title=heading, values=numbers)

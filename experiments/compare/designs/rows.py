@@ -1,0 +1,275 @@
+"""The rows of the table of designs: each side with its runs, its cells in the table of harms, and its outcome.
+
+Sides are known by their letters, and side `a` is the baseline. A *failure* is a scenario with faults, such as
+`machine down`. A *point* is a variant or a point of the matrix; if the sides share several, each side has a row for
+each of them.
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdict_in, verdicts_of
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.define.plan import Plan, plain_text
+from splitbrain.experiments.define.plan.scenarios import (
+    design_of,
+    design_point,
+    has_fault_variants,
+    row_title,
+    scenario_of,
+)
+from splitbrain.experiments.define.spec.amounts import size_order
+from splitbrain.experiments.results.harms.cells.design_cell import Result, at_the_end, before_faults, periods_of, whole
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table.harm_table import BEYOND_CALM, FAULTS
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
+from splitbrain.experiments.results.store import StoredRun
+
+BASELINE = "baseline"
+
+
+class Case(NamedTuple):
+    """The runs of a side under one failure at one place, one for each seed. Without scenarios, a side has one case."""
+
+    failure: str  # its title; without scenarios, the titles of all steps
+    is_calm: bool  # whether it is the case without a fault
+    runs: Sequence[Run]
+    cells: Sequence[Result]  # in the table of harms: those of the requests, and then `at_the_end`
+    is_by_step: bool = False  # whether each step of the schedule has a cell of its own
+
+    @property
+    def at_the_end(self) -> Result:
+        """The cell with the checks and the losses."""
+        return self.cells[-1]
+
+    @property
+    def periods(self) -> Sequence[Result]:
+        """Its cells, with one for all steps together. Without faults, that has what follows a change of load."""
+        if self.is_by_step:
+            return periods_of(self.runs)
+        first_plan, _ = self.runs[0]
+        return self.cells if first_plan.chaos else [*self.cells, whole(self.runs)]
+
+
+class DesignRow(NamedTuple):
+    """A side, or one of its variants if the sides share several."""
+
+    letter: str
+    title: str
+    label: str  # the part of the title that is no setting
+    words: Sequence[str]  # the settings in the title, none left out
+    point: str  # the variant or matrix point of this row; empty if each side has one row
+    runs: Sequence[StoredRun]
+    cases: Sequence[Case]
+    verdict: SideVerdict | None  # None for the baseline
+    not_run: Sequence[str]  # the titles of the failures that only other rows ran under
+    is_spared: bool  # whether the baseline ran under a failure that this row did not
+    kept_of: tuple[int, int] = (0, 0)  # how many runs of its side the filters kept, and of how many
+    place: int = 0  # its index before the table is sorted
+
+    @property
+    def filtered_out(self) -> int:
+        """How many runs of its side the filters left out."""
+        kept, total = self.kept_of
+        return total - kept
+
+    @property
+    def outcome(self) -> str:
+        """How it compares with the baseline, in a word. One that was spared a failure is never called better."""
+        if self.verdict is None:
+            return BASELINE
+        if self.verdict.outcome == "better" and self.is_spared:
+            return "undecided"
+        return self.verdict.outcome
+
+    @property
+    def seeds(self) -> int:
+        """The number of its seeds."""
+        return len({run.plan.seed for run in self.runs})
+
+    @property
+    def has_failures(self) -> bool:
+        """Whether it ran under several scenarios."""
+        return len(self.cases) > 1
+
+
+class _Point(NamedTuple):
+    """The rows of one point, which have the same baseline."""
+
+    name: str  # empty if this is the only point
+    parts: Sequence[Comparison]  # one for each scenario of the point
+    runs_by_letter: Mapping[str, Sequence[StoredRun]]
+
+
+def rows_of(comparison: Comparison) -> list[DesignRow]:
+    """The rows, point by point. Within a point they are sorted by label, and then by the size of their settings."""
+    rows = []
+    for point in _points(comparison):
+        rows += _rows_of_point(comparison, point)
+    return [row._replace(place=place) for place, row in enumerate(rows)]
+
+
+def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
+    names = comparison.names
+    assert names is not None  # only the parts of a comparison have none
+    cases = _cases_by_letter(point.runs_by_letter)
+    verdicts = _verdicts_by_letter(comparison, point)
+    failures = {letter: _failure_titles(runs) for letter, runs in point.runs_by_letter.items()}
+    all_failures: dict[str, str] = {}
+    for side_failures in failures.values():
+        all_failures |= side_failures
+
+    rows = []
+    for index in names.order:
+        side = comparison.sides[index]
+        letter = side.letter
+        if letter not in point.runs_by_letter:
+            continue
+        row = DesignRow(
+            letter=letter,
+            title=names.titles[index],
+            label=names.labels[index],
+            words=names.words[index],
+            point=point.name,
+            runs=point.runs_by_letter[letter],
+            cases=cases[letter],
+            verdict=verdicts.get(letter),
+            not_run=[title for name, title in all_failures.items() if name not in failures[letter]],
+            is_spared=any(name not in failures[letter] for name in failures["a"]),
+            kept_of=(len(side.runs), len(side.runs) + side.filtered_out),
+        )
+        rows.append(row)
+    return rows
+
+
+def _points(comparison: Comparison) -> list[_Point]:
+    """All sides as one point, or a point for each variant or matrix point that they share."""
+    plan_by_id: dict[str, Plan] = {}
+    for runs in comparison.runs.values():
+        plan_by_id |= {run.origin.run: run.plan for run in runs}
+
+    parts_by_point: dict[str, list[Comparison]] = {}
+    plan_by_point: dict[str, Plan] = {}
+    for part in comparison.points:
+        baseline = part.sides[0]
+        plan = plan_by_id[baseline.runs[0]]
+        point = design_of(plan) if part.scenario else part.point_title
+        parts_by_point.setdefault(point, []).append(part)
+        plan_by_point.setdefault(point, plan)
+
+    # Variants that differ only in their faults are the cases of one row, like scenarios.
+    if len(parts_by_point) < 2 or has_fault_variants(list(plan_by_id.values())):
+        return [_Point("", comparison.parts, comparison.runs)]
+    points = []
+    for point in _sorted_points(plan_by_point):
+        parts = parts_by_point[point]
+        points.append(_Point(point, parts, _runs_by_letter(comparison, parts)))
+    return points
+
+
+def _sorted_points(plan_by_point: Mapping[str, Plan]) -> list[str]:
+    """The points by their variants as given, and then by the size of their values in the matrix."""
+    variants = [plan.variant for plan in plan_by_point.values()]
+
+    def rank(point: str) -> tuple[int, list[tuple[float, ...]]]:
+        plan = plan_by_point[point]
+        sizes = [size_order(plain_text(value)) for value in design_point(plan).values()]
+        return variants.index(plan.variant), sizes
+
+    return sorted(plan_by_point, key=rank)
+
+
+def _runs_by_letter(comparison: Comparison, parts: Sequence[Comparison]) -> dict[str, list[StoredRun]]:
+    """The runs that each side has in some parts of a comparison."""
+    ids_by_letter: dict[str, set[str]] = {}
+    for part in parts:
+        for side in part.sides:
+            ids_by_letter.setdefault(side.letter, set()).update(side.runs)
+    runs_by_letter = {}
+    for letter, ids in ids_by_letter.items():
+        runs_by_letter[letter] = [run for run in comparison.runs[letter] if run.origin.run in ids]
+    return runs_by_letter
+
+
+def _verdicts_by_letter(comparison: Comparison, point: _Point) -> dict[str, SideVerdict]:
+    """The verdict on each side of a point, except the baseline."""
+    if not point.name:
+        return {verdict.of: verdict for verdict in verdicts_of(comparison)}
+    return {letter: verdict_in(comparison, point.parts, letter) for letter in point.runs_by_letter if letter != "a"}
+
+
+def _failure_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
+    """The title of each scenario with faults, by its name."""
+    plans_by_scenario: dict[str, list[Plan]] = {}
+    for run in runs:
+        if not run.plan.chaos:
+            continue
+        if scenario := scenario_of(run.plan):
+            plans_by_scenario.setdefault(scenario.name, []).append(run.plan)
+    return {name: row_title(plans) for name, plans in plans_by_scenario.items()}
+
+
+def _cases_by_letter(runs_by_letter: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
+    """Each side's cases: one for each failure, or a single one if all its runs have the same schedule."""
+    all_plans = [run.plan for runs in runs_by_letter.values() for run in runs]
+    variants_are_failures = has_fault_variants(all_plans)
+    cases: dict[str, list[Case]] = {}
+    sides_with_one_schedule: dict[str, list[Run]] = {}
+    for letter, stored_runs in runs_by_letter.items():
+        runs_of_failures = _split_by_failure(stored_runs, variants_are_failures=variants_are_failures)
+        if len(runs_of_failures) == 1:
+            sides_with_one_schedule[letter] = runs_of_failures[0]
+        else:
+            cases[letter] = [_case_of_failure(runs) for runs in runs_of_failures]
+    if sides_with_one_schedule:
+        cases |= _cases_by_step(sides_with_one_schedule)
+    return cases
+
+
+def _split_by_failure(runs: Sequence[StoredRun], *, variants_are_failures: bool) -> list[list[Run]]:
+    """The runs that have a summary, in one list for each scenario and place, or for each variant that is a failure."""
+    runs_by_failure: dict[str, list[Run]] = {}
+    for run in runs:
+        if not run.summary:
+            continue
+        if scenario := scenario_of(run.plan):
+            failure = f"{scenario.selector} {scenario.setup}"
+        elif variants_are_failures:
+            failure = str(run.plan.variant)
+        else:
+            failure = ""
+        runs_by_failure.setdefault(failure, []).append((run.plan, run.summary))
+    return list(runs_by_failure.values())
+
+
+def _cases_by_step(runs_by_letter: Mapping[str, list[Run]]) -> dict[str, list[Case]]:
+    """The single case of each of these sides, with a cell for each step of its schedule.
+
+    The sides share one table of harms, because its rows depend on all their schedules.
+    """
+    table = table_by_fault(runs_by_letter)
+    step_titles = ", ".join(row.title for row in table.rows if row.title not in (FAULTS, BEYOND_CALM))
+    request_rows = [row for row in table.all_rows if row is not table.checks]
+    cases = {}
+    for column, (letter, runs) in enumerate(runs_by_letter.items()):
+        results = [row.cells[column].result for row in request_rows]
+        cells = [result for result in results if result]
+        cells.append(at_the_end(runs))
+        first_plan, _ = runs[0]
+        cases[letter] = [Case(step_titles, is_calm=not first_plan.chaos, runs=runs, cells=cells, is_by_step=True)]
+    return cases
+
+
+def _case_of_failure(runs: Sequence[Run]) -> Case:
+    """The case of the runs of one scenario, or of one variant that is a failure."""
+    plans = [plan for plan, _ in runs]
+    first_plan = plans[0]
+    if scenario := scenario_of(first_plan):
+        title = row_title(plans)
+        # A baseline with a setup has other settings than the design, so it can't stand for the design.
+        is_calm = scenario.is_calm or (scenario.is_baseline and not scenario.setup)
+    else:
+        title = str(first_plan.variant)
+        is_calm = not first_plan.chaos
+    requests_cell = whole(runs) if first_plan.chaos else before_faults(runs)
+    return Case(title, is_calm, runs, cells=[requests_cell, at_the_end(runs)])

@@ -1,0 +1,100 @@
+"""All that a view shows of many designs: the blocks of the steps, the table of whole runs, and the notes below it."""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+from rich.text import Text
+
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.designs.blocks import Steps, all_blocks, shown_blocks, steps_of
+from splitbrain.experiments.compare.designs.spared_harms import spared_line
+from splitbrain.experiments.compare.designs.table import DesignTable, design_table
+from splitbrain.experiments.compare.designs.whole_runs import whole_runs, with_results_first
+from splitbrain.experiments.results.harms.blocks.block import Block
+from splitbrain.experiments.results.harms.blocks.lines import block_lines
+from splitbrain.experiments.results.harms.blocks.markdown import block_markdown
+from splitbrain.experiments.results.harms.table.harm_table import CALM
+from splitbrain.experiments.results.harms.table.layout import wrapped
+from splitbrain.experiments.results.harms.table.markdown import paragraphs
+
+WHOLE_RUNS = "whole runs"
+ALL_SCENARIOS = "all scenarios"
+WORST_PLACES = "a failure's block has each design at its worst place; `show` has all places"
+
+
+class DesignScreen(NamedTuple):
+    blocks: Sequence[Block]  # none without faults
+    table: Block
+    notes: Sequence[str]
+    order_note: str = ""  # empty unless the user sorted the table
+
+    @property
+    def all_notes(self) -> Sequence[str]:
+        return [self.order_note, *self.notes] if self.order_note else self.notes
+
+    def block_lines(self, width: int) -> list[Text]:
+        """The blocks for a terminal. Empty lines stand between them, except between those of one line."""
+        lines: list[Text] = []
+        was_short = False
+        for block in self.blocks:
+            of_block = block_lines(block, width)
+            is_short = not block.groups and len(set(block.words)) == 1
+            if lines and not (is_short and was_short):
+                lines.append(Text())
+            lines += of_block
+            was_short = is_short
+        return lines
+
+    def table_lines(self, width: int) -> list[Text]:
+        notes = [Text(line, "dim") for note in self.all_notes for line in wrapped(note, width)]
+        table = with_results_first(self.table) if self.order_note else self.table
+        return [*block_lines(table, width), *notes] if table.groups else notes
+
+    def block_markdown(self) -> Iterator[str]:
+        for block in self.blocks:
+            yield from block_markdown(block)
+
+    def table_markdown(self) -> Iterator[str]:
+        """It begins with an empty line."""
+        if self.table.groups:  # runs without requests may have no value
+            yield from block_markdown(self.table)
+        yield from paragraphs(self.all_notes)
+
+
+def design_screen(table: DesignTable) -> DesignScreen:
+    """Without faults, the table of whole runs is the only one."""
+    steps = steps_of(table)
+    blocks = [block for of_rows in steps for block in shown_blocks(of_rows)]
+    notes = [*_on_places(steps), *filter(None, [spared_line(steps), *_on_lag(steps)]), *table.notes]
+    if all(block.title == CALM for block in blocks) and len(steps) == 1:
+        calm = blocks[0] if blocks and not table.is_requested else None
+        return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note)
+    title = ALL_SCENARIOS if any(row.has_failures for row in table.rows) else WHOLE_RUNS
+    return DesignScreen(blocks, whole_runs(table, title), notes, table.order_note)
+
+
+def _on_places(steps: Sequence[Steps]) -> list[str]:
+    """The notes on the places that the blocks leave out, and on those that were not tried."""
+    notes = [WORST_PLACES] if any(of_rows.has_many_places for of_rows in steps) else []
+    return notes + list(dict.fromkeys(of_rows.harms.sampled for of_rows in steps if of_rows.harms.sampled))
+
+
+def _on_lag(steps: Sequence[Steps]) -> list[str]:
+    return list(dict.fromkeys(of_rows.harms.lag_sentences for of_rows in steps))
+
+
+def table_document(comparison: Comparison) -> dict[str, Any]:
+    """The key `table` of the JSON: the table of whole runs, and its `blocks`. Their rows are never merged."""
+    if (names := comparison.names) and names.untagged:
+        comparison = replace(comparison, names=names._replace(titles=names.untagged))
+    table = design_table(comparison, with_outcomes=True)
+    blocks = []
+    for of_rows in steps_of(table):
+        rows = of_rows.rows
+        for block in all_blocks(of_rows):
+            document = block.to_json()
+            for row, in_block in zip(rows, document["rows"], strict=True):
+                in_block |= {"title": row.title, "letter": row.letter}
+            blocks.append(document | {"point": rows[0].point})
+    return table.to_json() | {"blocks": blocks}

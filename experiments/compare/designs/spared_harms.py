@@ -1,0 +1,41 @@
+"""Names the harms that no design has. They have no column, and a reader can't tell that from not being measured."""
+
+from collections.abc import Sequence
+
+from splitbrain.experiments.compare.designs.blocks import Steps
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell
+from splitbrain.experiments.results.overview.readings import ANSWERED, STALE
+from splitbrain.experiments.results.store.harms import Topic
+
+TITLES: dict[Topic, str] = {
+    "failed": "no failed request",
+    "outage": "no outage",
+    "slow": "no slowdown",
+    "stale": "no stale read",
+}
+
+
+def spared_line(steps: Sequence[Steps]) -> str:
+    """`in every run: no outage, no stale read`; empty if each harm occurs, or if some runs can't tell."""
+    cells = [cell for of_rows in steps for row in of_rows.harms.all_rows for cell in row.cells]
+    if any(_is_in_doubt(cell) for cell in cells):
+        return ""
+    results = [cell.result for cell in cells if cell.result]
+    occurring = {shown.topic for result in results for shown in result.shown}
+    if "outage" in occurring:  # those who waited for its end got slow answers
+        occurring.add("slow")
+    metrics = [seed.summary.metrics for result in results for seed in result.seeds]
+    if not all(ANSWERED in of_run for of_run in metrics):
+        return ""
+    # A few harmed requests may be in no cell, but they are in the metrics.
+    if any(of_run[ANSWERED] < 1 for of_run in metrics):
+        occurring.add("failed")
+    if any(of_run.get(STALE) != 0 for of_run in metrics):
+        occurring.add("stale")
+    titles = [title for topic, title in TITLES.items() if topic not in occurring]
+    return f"in every run: {', '.join(titles)}" if titles else ""
+
+
+def _is_in_doubt(cell: HarmCell) -> bool:
+    was_late = cell.result is not None and any(seed.machine_late for seed in cell.result.seeds)
+    return was_late or any(statement.aspect == "unknown" for statement in cell.statements)

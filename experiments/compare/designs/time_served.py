@@ -1,0 +1,27 @@
+"""The share of time in which a closed loop was served.
+
+Its clients send nothing while they wait, so the share of answered requests hides an outage: six seconds of ten without
+answers may cost six requests of 800.
+"""
+
+from splitbrain.experiments.compare.sides.pairing import is_closed_loop
+from splitbrain.experiments.compare.users.stored_tables import classified_table
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.derived import remembered
+from splitbrain.experiments.results.store.harms import DELIVERY
+
+
+def time_served_share(run: StoredRun) -> float | None:
+    """The verdict's `share served` of all a run's closed loops; None if it has none, or can't show it."""
+    if not is_closed_loop(run) or run.summary is None or not run.path.exists():
+        return None
+    try:
+        return remembered([run.path], "time served", float | None, lambda: _measured(run))
+    except StoreError:  # the comparison has a note on such runs
+        return None
+
+
+def _measured(run: StoredRun) -> float | None:
+    table = classified_table(run)
+    groups = [group for group in table.groups() if group.workload in table.closed_loops and group.function != DELIVERY]
+    return table.cell(groups, [table.span]).served_share

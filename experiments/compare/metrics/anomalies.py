@@ -1,0 +1,145 @@
+"""What should never happen, such as a lost write or a doubled message, and how often it did in each run.
+
+A metric of losses may also count a copy that only lags. So wherever a run looked for losses, they are taken from its
+harms, which need a proof.
+"""
+
+from collections.abc import Iterable, Iterator
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics.reading import counts_all_losses
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table.harm_table import counts_lost_records
+from splitbrain.experiments.results.store import StoredRun, Summary
+from splitbrain.experiments.results.store.harms import Harm
+
+_ANOMALY_METRICS = [metric for metric in METRICS.values() if metric.is_anomaly]
+
+
+class Stated(NamedTuple):
+    """A loss or a doubling, as the cells of the table of harms tell them apart."""
+
+    kind: Literal["lost", "doubled"]
+    item: str
+    is_overwritten: bool = False
+
+    @property
+    def fate(self) -> str:
+        return "overwritten" if self.is_overwritten else self.kind
+
+
+class AnomalyKind(NamedTuple):
+    """A kind of anomaly, such as lost writes."""
+
+    name: str  # that of its metric, if it has one; overwritten writes have that of lost ones
+    title: str  # `lost writes`
+    stated: Stated | None = None  # if cells have a phrase for it
+
+
+def stated_by(harm: Harm) -> Stated | None:
+    """The kind of loss or doubling that a harm is; None for any other harm."""
+    match harm.kind:
+        case "lost" | "doubled":
+            return Stated(harm.kind, harm.item, harm.is_overwritten)
+    return None
+
+
+def anomaly_of_metric(name: str) -> AnomalyKind | None:
+    """The anomaly that a metric counts; None if it counts none."""
+    metric = METRICS.get(name)
+    if metric is None or not metric.is_anomaly:
+        return None
+    return _kind_of_stated(Stated(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
+
+
+def anomalies_in(runs: Iterable[StoredRun]) -> list[AnomalyKind]:
+    """The kinds of anomaly that some run has, or may have."""
+    anomalies: list[AnomalyKind] = []
+    for run in runs:
+        if run.summary:
+            anomalies += _anomalies_of(run.summary)
+    return list(dict.fromkeys(anomalies))
+
+
+def counts_of(anomaly: AnomalyKind, matched: Matched) -> tuple[list[float | None], list[float | None]]:
+    """The count of each run of both sides; None for a run that can't show the anomaly."""
+    all_looked_alike = len({_search_for_losses(run) for run in (*matched.a, *matched.b)}) == 1
+
+    def count_in(run: StoredRun) -> float | None:
+        if run.summary is None or (anomaly.stated and not is_counted(anomaly.stated, (run.plan, run.summary))):
+            return None
+        return _count(anomaly, run.summary, all_looked_alike=all_looked_alike)
+
+    return [count_in(run) for run in matched.a], [count_in(run) for run in matched.b]
+
+
+def is_counted(stated: Stated, run: Run) -> bool:
+    """False if a run has no count of this loss, although its harms were measured."""
+    return stated != Stated("lost", "record") or counts_lost_records(run)
+
+
+def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
+    """The items that a run may have lost; at least 1 if it can't tell."""
+    harms = _harms(anomaly, run.summary) if run.summary else ()
+    return sum(max(1, harm.count) for harm in harms if harm.is_unknown)
+
+
+def is_proven(anomaly: AnomalyKind, run: Summary) -> bool:
+    """Whether a run's count is that of its harms, and not that of a metric."""
+    if run.impact is None or anomaly.stated is None:
+        return False
+    return run.impact.checks_losses or anomaly.stated.kind != "lost"
+
+
+def _kind_of_stated(stated: Stated) -> AnomalyKind:
+    names = [metric.name for metric in _ANOMALY_METRICS if metric.harm == (stated.kind, stated.item)]
+    name = names[0] if len(names) == 1 else f"{stated.item}s_{stated.kind}"
+    return AnomalyKind(name, f"{stated.fate} {stated.item}s", stated)
+
+
+def _anomalies_of(run: Summary) -> Iterator[AnomalyKind]:
+    for metric in _ANOMALY_METRICS:
+        if run.metrics.get(metric.name):
+            anomaly = anomaly_of_metric(metric.name)
+            if anomaly and not is_proven(anomaly, run):
+                yield anomaly
+    for harm in _all_harms(run):
+        if stated := stated_by(harm):
+            yield _kind_of_stated(stated)
+
+
+def _all_harms(run: Summary) -> tuple[Harm, ...]:
+    return (*run.impact.harms, *run.impact.usual_harms) if run.impact else ()
+
+
+def _search_for_losses(run: StoredRun) -> tuple[object, ...]:
+    """How a run looked for losses. Runs that agree in this would show a loss equally well."""
+    is_bound = run.summary is not None and bool(run.summary.metrics.get("writes_lost_is_bound"))
+    return run.plan.final is None, frozenset(run.plan.check), is_bound
+
+
+def _harms(anomaly: AnomalyKind, run: Summary) -> list[Harm]:
+    if not anomaly.stated:
+        return []
+    return [harm for harm in _all_harms(run) if stated_by(harm) == anomaly.stated]
+
+
+def _count(anomaly: AnomalyKind, run: Summary, *, all_looked_alike: bool) -> float | None:
+    """How often a run has an anomaly; None if it can't tell."""
+    if harms := _harms(anomaly, run):
+        return sum(harm.count for harm in harms if not harm.is_unknown) or None
+    if run.impact and anomaly.name in run.impact.proven_remnants:
+        return run.impact.proven_remnants[anomaly.name] or None
+    names = [metric.name for metric in _ANOMALY_METRICS if anomaly_of_metric(metric.name) == anomaly]
+    measured = max((run.metrics[name] for name in names if name in run.metrics), default=None)
+    if run.impact is None or anomaly.stated is None or anomaly.stated.kind != "lost":
+        return measured
+    if measured and not is_proven(anomaly, run):
+        return measured
+    # That no loss was found means 0 only if the run would have shown all, or if no other run looked harder.
+    if all_looked_alike or run.impact.has_all_writes or counts_all_losses(run.metrics):
+        return 0
+    return None

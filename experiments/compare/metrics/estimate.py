@@ -1,0 +1,246 @@
+"""Estimates a metric's change between two sides, with an interval. The sampling unit is the seed (`seeds.py`).
+
+Sides with the same seeds give a one-sample t interval on the log ratio of each seed. Other sides fall back to a
+two-sample t interval on the logs. Where a log makes no sense (shares near 1, values that are zero or negative) the same
+is done with plain differences.
+
+Pooled operations would call 85 of 100 differences between equal systems significant, because a run's operations are
+correlated; a bootstrap of five runs is too narrow (13 of 100).
+
+Source: Welch, "The generalization of Student's problem when several different population variances are involved",
+Biometrika 34, 1947; Georges, Buytaert and Eeckhout, "Statistically rigorous Java performance evaluation", OOPSLA 2007.
+"""
+
+from collections.abc import Sequence
+from math import exp, fsum, inf, isfinite, log, sqrt
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare.metrics.student import quantile, two_sided_p
+
+ALPHA = 0.05  # the significance level, so intervals are 95%
+POWER = 0.8  # the chance to detect the smallest change that matters, with `needed` runs
+FEWEST = 3  # seeds per side that an interval needs; with two it misses 1 time in 8 if a metric is bimodal
+ROUNDING = 1e-12  # differences below this share of the values are rounding errors
+MOST_RUNS = 10_000  # a larger number of runs is not worth suggesting
+
+MOST_LOG = 700.0  # exp() overflows not far above this
+
+Method = Literal["logs", "differences"]
+
+
+class Values(NamedTuple):
+    """A metric's value for each seed of both sides; if `paired`, the same seed has the same index."""
+
+    a: Sequence[float]
+    b: Sequence[float]
+    paired: bool
+    fewest: tuple[int, int] | None = None  # per side, the smallest number of seeds at any matrix point; None: all seeds
+
+    @property
+    def counts(self) -> tuple[int, int]:
+        """The number of seeds that each side's noise is estimated from."""
+        return self.fewest or (len(self.a), len(self.b))
+
+
+class Estimate(NamedTuple):
+    """The change from a to b: on the logs (0 is no change, log 2 is twice as much), or in the metric's unit."""
+
+    method: Method
+    a: float  # geometric means with "logs", arithmetic means with "differences"
+    b: float
+    change: float
+    low: float  # the 95% interval of the change; infinite if there are too few seeds
+    high: float
+    p: float | None  # None: too few seeds
+    spread: float | None  # the standard deviation of `change` with one pair, or one run per side
+    df_a_run: float  # degrees of freedom that one more run per side adds
+    paired: bool
+    same: bool = False  # every pair changed by exactly the same amount
+
+
+def estimate(values: Values, *, method: Method) -> Estimate:
+    """The change from a to b. Needs at least one value per side; for "logs" all must be positive."""
+    a, b = list(values.a), list(values.b)
+    if method == "logs":
+        a, b = list(map(log, a)), list(map(log, b))
+    rounding = ROUNDING * max(1.0, *map(abs, a), *map(abs, b))
+    change = _mean(b) - _mean(a)
+    result = Estimate(
+        method=method,
+        a=_mean(a),
+        b=_mean(b),
+        change=change if abs(change) > rounding else 0.0,
+        low=-inf,
+        high=inf,
+        p=None,
+        spread=None,
+        df_a_run=1 if values.paired else 2,
+        paired=values.paired,
+    )
+    if min(values.counts) >= FEWEST:
+        noise = _paired(a, b, values.counts) if values.paired else _unpaired(a, b, values.counts)
+        result = _tested(result, noise) if noise.spread > rounding else _constant(result, values.counts)
+    if method == "logs":
+        return result._replace(a=exp(result.a), b=exp(result.b))
+    return result
+
+
+class _Noise(NamedTuple):
+    """How much a change varies between seeds. Of several `errors`, the most conservative is used."""
+
+    spread: float  # see Estimate
+    errors: list[tuple[float, float]]  # the standard error of the change, and its degrees of freedom
+
+
+def _paired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
+    spread = sqrt(_variance([after - before for before, after in zip(a, b, strict=True)]))
+    return _Noise(spread, [(spread / sqrt(len(a)), min(counts) - 1)])
+
+
+def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
+    """Welch's t and Student's pooled t. They differ where one side has fewer seeds.
+
+    Welch's interval alone is too narrow if those few seeds happen to agree, as they often do for a count or a skewed
+    metric.
+    """
+    variance_a, variance_b = _variance(a), _variance(b)
+    df_a, df_b = (count - 1 for count in counts)
+    of_mean_a, of_mean_b = variance_a / len(a), variance_b / len(b)  # the variances of the two means
+    of_change = of_mean_a + of_mean_b
+    if not of_change:
+        return _Noise(0.0, [])
+    welch_df = 1 / ((of_mean_a / of_change) ** 2 / df_a + (of_mean_b / of_change) ** 2 / df_b)
+    welch = (sqrt(of_change), welch_df)
+    pooled_variance = (variance_a * df_a + variance_b * df_b) / (df_a + df_b)
+    student = (sqrt(pooled_variance / len(a) + pooled_variance / len(b)), df_a + df_b)
+    return _Noise(sqrt(variance_a + variance_b), [welch, student])
+
+
+def _tested(untested: Estimate, noise: _Noise) -> Estimate:
+    half = max(quantile(1 - ALPHA / 2, df) * error for error, df in noise.errors)
+    p = max(two_sided_p(untested.change / error, df) for error, df in noise.errors)
+    return untested._replace(low=untested.change - half, high=untested.change + half, p=p, spread=noise.spread)
+
+
+def _constant(untested: Estimate, counts: tuple[int, int]) -> Estimate:
+    """Without variance there is no t test, so use the sign test for pairs, or else the permutation test."""
+    p = 2.0 ** (1 - min(counts)) if untested.paired else _exact_p(*counts)
+    return untested._replace(
+        low=untested.change, high=untested.change, p=p if untested.change else 1.0, spread=0.0, same=True
+    )
+
+
+def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
+    """The 95% interval of b / a for an estimate by "differences"; None unless the mean of a is clearly positive.
+
+    The interval of the difference, divided by a, ignores the noise of a; Fieller's interval does not, but shrinks to a
+    point if b is always 0. The result spans both.
+
+    Source: Fieller, "Some problems in interval estimation", Journal of the Royal Statistical Society B 16, 1954.
+    """
+    if found.a <= 0 or not isfinite(found.low):
+        return None
+    ends = [1 + found.low / found.a, 1 + found.high / found.a]
+    # The variances of the two means, and of their difference.
+    of_a, of_b = (_variance(side) / len(side) for side in (values.a, values.b))
+    of_change = (found.spread or 0) ** 2 / len(values.a) if values.paired else of_a + of_b
+    if not found.same:
+        half = (found.high - found.change) / found.a
+        scale = half * half / of_change  # t squared over a squared
+        ratio = found.b / found.a
+        lead = 1 - scale * of_a  # the leading coefficient of the quadratic whose roots are Fieller's ends
+        if not lead > 0:
+            return None
+        middle = ratio - scale * (of_a + of_b - of_change) / 2
+        half = sqrt(max(0.0, middle * middle - lead * (ratio * ratio - scale * of_b)))
+        ends += [(middle - half) / lead, (middle + half) / lead]
+    return min(ends), max(ends)
+
+
+def disagree(between_medians: float, found: Estimate, *, least: float) -> bool:
+    """Whether the seeds' mean change is significant or matters, but the medians stayed or moved the other way."""
+    is_notable = abs(found.change) > least or found.low > 0 or found.high < 0
+    return is_notable and between_medians * found.change <= 0
+
+
+def two_modes_p(seeds_a: int, seeds_b: int) -> float:
+    """An upper bound on the chance that all seeds of a fall into one of two modes, and all seeds of b into the other.
+
+    Latencies are often bimodal, depending on the leader's region. The t test mistakes this event for a certain change.
+    """
+    share = seeds_a / (seeds_a + seeds_b)
+    return 2 * share**seeds_a * (1 - share) ** seeds_b
+
+
+def _exact_p(runs_a: int, runs_b: int) -> float:
+    """The two-sided p-value of the permutation test for two sides whose values do not overlap."""
+    ways = 1.0
+    for number in range(1, min(runs_a, runs_b) + 1):
+        ways *= (max(runs_a, runs_b) + number) / number
+    return min(1.0, 2 / ways)
+
+
+def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int | None:
+    """How many pairs, or runs per side, detect a change of `least` with probability POWER; None if too many.
+
+    Args:
+        least: on the scale of the estimate, positive.
+        alpha: the significance level of a single test.
+    """
+    if found.spread is None or least <= 0:
+        return None
+    if found.spread == 0:
+        count = FEWEST
+        while _sure_p(count, found.paired) > alpha:
+            count += 1
+        return count
+    low, high = 1, 2
+    while not _enough(high, found, least, alpha):
+        low, high = high, high * 2
+        if high > MOST_RUNS:
+            return None
+    while high - low > 1:
+        middle = (low + high) // 2
+        if _enough(middle, found, least, alpha):
+            high = middle
+        else:
+            low = middle
+    return high
+
+
+def _enough(count: int, estimated: Estimate, least: float, alpha: float) -> bool:
+    df = estimated.df_a_run * (count - 1)
+    assert estimated.spread is not None
+    return (quantile(1 - alpha / 2, df) + quantile(POWER, df)) * estimated.spread / sqrt(count) <= least
+
+
+def _sure_p(count: int, paired: bool) -> float:
+    """The smallest p that this many runs can give if there is no variance."""
+    return 2.0 ** (1 - count) if paired else _exact_p(count, count)
+
+
+def as_ratio(change: float) -> float | None:
+    """A change on the log scale as a ratio; None if it is NaN or would overflow."""
+    return exp(change) if -MOST_LOG < change < MOST_LOG else None
+
+
+def holm(p_values: Sequence[float]) -> list[float]:
+    """Holm's adjusted p-values. Rejecting those at or below `alpha` keeps the family-wise error rate within `alpha`.
+
+    Source: Holm, "A simple sequentially rejective multiple test procedure", Scandinavian Journal of Statistics 6, 1979.
+    """
+    order = sorted(range(len(p_values)), key=lambda index: p_values[index])
+    adjusted, highest = [0.0] * len(p_values), 0.0
+    for rank, index in enumerate(order):
+        highest = max(highest, min(1.0, (len(p_values) - rank) * p_values[index]))
+        adjusted[index] = highest
+    return adjusted
+
+
+def _mean(values: Sequence[float]) -> float:
+    return fsum(values) / len(values)
+
+
+def _variance(values: Sequence[float]) -> float:
+    mean = _mean(values)
+    return fsum((value - mean) ** 2 for value in values) / (len(values) - 1)

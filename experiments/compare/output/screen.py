@@ -1,0 +1,83 @@
+"""The plain texts around the tables of harms, which the terminal, Markdown and the page lay out."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.compare import words
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sides.pairing import Side
+from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, Difference
+from splitbrain.experiments.compare.sides.setups import CODE
+from splitbrain.experiments.compare.users.user_changes import Section
+from splitbrain.experiments.results.overview.cell import VariantCell
+
+MOST_SETTINGS = 2  # that differ; of more, only the first word of their paths is named
+LONGEST_VALUES = 40  # of a setting that differs; longer ones are left out
+
+
+class Line(NamedTuple):
+    """A row of the table of users. A heading has no cells."""
+
+    title: str
+    cells: tuple[VariantCell, ...] = ()
+
+
+def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
+    """What ran, and what differs."""
+    if full:
+        return [comparison.heading, *map(words.side_text, comparison.sides), *comparison.what_ran]
+    if len(comparison.sides) > 2:  # their table has the settings
+        return [comparison.heading]
+    differences = _differences(comparison)
+    return [f"{comparison.heading}; {differences}" if comparison.heading else differences]
+
+
+def _differences(comparison: Comparison) -> str:
+    """A clause on what differs: the settings, or else the user's files, or else anything, such as the commit."""
+    differences = [difference for difference in comparison.differs if difference.path not in NO_SETTINGS]
+    if not differences:
+        if files := _edited_files(comparison):
+            return f"the runs differ in {words.listed(files)}"
+        differences = list(comparison.differs)
+    if not differences:
+        return "nothing differs"
+    if len(differences) == 1:
+        return f"the runs differ in {_path_with_values(differences[0], comparison.sides)}"
+    paths = [difference.path for difference in differences]
+    if len(paths) > MOST_SETTINGS:
+        paths = [path.partition(".")[0] for path in paths]
+    return f"the runs differ in {words.listed(list(dict.fromkeys(paths)))}"
+
+
+def _path_with_values(difference: Difference, sides: Sequence[Side]) -> str:
+    """A setting such as `system.raft.pre_vote (false, true)`, with its values if they are short and not yet shown."""
+    values = difference.values.values()
+    texts = [words.value_text(difference.path, value) for value in values]
+    values_text = ", ".join(texts)
+    is_nested = any(isinstance(value, dict | list | tuple) for value in values)
+    is_in_titles = all(text in side.title for text, side in zip(texts, sides, strict=True))
+    if is_nested or is_in_titles or len(values_text) > LONGEST_VALUES:
+        return difference.path
+    return f"{difference.path} ({values_text})"
+
+
+def _edited_files(comparison: Comparison) -> list[str]:
+    """The user's files whose code differs between the sides."""
+    if comparison.names is None:
+        return []
+    return [setting.title for setting in comparison.names.settings if setting.path.startswith(CODE)]
+
+
+def lines_of(section: Section) -> Iterator[Line]:
+    """A section of the table of users: its heading, then its rows."""
+    yield Line(section.title)
+    text = section.measure.text
+    for row in section.rows:
+        cells = []
+        for spread, change in zip(row.spreads, row.changes, strict=True):
+            if spread:
+                mark = change.mark if change else ""
+                cells.append(VariantCell(spread.median_text(text), spread.short_spread_text(text), mark))
+            else:
+                cells.append(VariantCell("-"))
+        yield Line(row.title, tuple(cells))

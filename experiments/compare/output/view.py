@@ -1,0 +1,93 @@
+"""Prints a comparison for a terminal: what ran, the tables of harms or the blocks, any details, and the verdict."""
+
+from collections.abc import Iterable, Iterator
+
+from rich.console import Console
+from rich.text import Text
+
+from splitbrain.experiments.compare.answer.gate import Gate
+from splitbrain.experiments.compare.answer.verdict import verdict
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.designs.screen import design_screen
+from splitbrain.experiments.compare.designs.table import design_table, has_design_table
+from splitbrain.experiments.compare.output.details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
+from splitbrain.experiments.compare.output.details import STYLES as STYLES
+from splitbrain.experiments.compare.output.details import print_details, print_metrics
+from splitbrain.experiments.compare.output.screen import facts
+from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
+from splitbrain.experiments.results.harms.table.layout import MOST_NAMES, table_lines, wrapped
+from splitbrain.experiments.results.harms.table.lines import fitted_lines
+from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
+from splitbrain.experiments.text.plurals import counted
+
+MOST_NOTES = 2
+
+
+def print_comparison(
+    out: Console, comparison: Comparison, gate: Gate | None = None, *, full: bool = False, requested: bool = False
+) -> None:
+    """Print one screen that ends with the sentence on two sides, or the table of more, and with the gate.
+
+    Args:
+        full: add all cells and rows, each window's users, intervals, percentiles, and all that differs.
+        requested: the user chose the metrics, so print those of two sides with their intervals.
+    """
+    width = out.width if out.is_terminal else min(out.width, COLUMNS)
+    print_lines(out, _wrapped(facts(comparison, full=full), width))
+    lines_of = table_lines if full else fitted_lines
+    for title, table in shown_tables(comparison, full=full, gate=gate):
+        naming, table = _with_short_names(comparison, table)
+        print_lines(out, (Text(), *_wrapped([title], width, "bold"), *_wrapped([naming], width, "dim")))
+        print_lines(out, lines_of(table, width))
+    if full:
+        print_details(out, comparison, by_name=requested)
+    elif requested and not has_design_table(comparison):
+        print_metrics(out, comparison)
+    caveats = _caveats(comparison, width, full=full)
+    if has_design_table(comparison):
+        screen = design_screen(design_table(comparison, with_outcomes=gate is not None))
+        if screen.blocks and not full:
+            print_lines(out, (Text(), *screen.block_lines(width)))
+        ending = screen.table_lines(width)
+    else:
+        ending = list(_wrapped(verdict(comparison), width, "bold"))
+    print_lines(out, (Text(), *caveats, *ending, *_gate_lines(gate, width)))
+
+
+def _gate_lines(gate: Gate | None, width: int) -> Iterator[Text]:
+    if gate is None:
+        return
+    if gate.command:  # not wrapped, so that it can be copied
+        yield Text(f"more seeds: `{gate.command}`")
+    yield from _wrapped([str(gate)], width, "bold")
+
+
+def _with_short_names(comparison: Comparison, table: HarmTable) -> tuple[str, HarmTable]:
+    """Shorten the long titles of many sides to the values of their settings, such as `3/true`.
+
+    Returns: a line that names those settings (`by nodes/pre_vote:`), or "" if the titles stay; and the table.
+    """
+    names = comparison.names
+    if not names or any(names.labels) or names.usual or table.designs != names.titles:
+        return "", table
+    if not has_design_table(comparison) or max(map(len, table.designs)) < MOST_NAMES:
+        return "", table
+    values = zip(*(setting.texts for setting in names.settings), strict=True)
+    naming = "/".join(setting.title for setting in names.settings)
+    return f"by {naming}:", table._replace(designs=tuple(map("/".join, values)))
+
+
+def _caveats(comparison: Comparison, width: int, *, full: bool) -> list[Text]:
+    notes = comparison.notes if full else comparison.notes[:MOST_NOTES]
+    lines = list(_wrapped((f"warning: {text}" for text in comparison.warnings), width, "yellow"))
+    lines += _wrapped((f"note: {text}" for text in notes), width)
+    if more := len(comparison.notes) - len(notes):
+        lines += _wrapped([f"--full adds {counted(more, 'more note')}"], width, "dim")
+    if lines and has_design_table(comparison):
+        lines.append(Text())
+    return lines
+
+
+def _wrapped(texts: Iterable[str], width: int, style: str = "") -> Iterator[Text]:
+    return (Text(line, style) for text in texts for line in wrapped(text, width))

@@ -1,0 +1,69 @@
+"""Tells each side which of its runs the filters left out.
+
+A filter on a result, such as a metric, keeps only the seeds and scenarios that went one way, which biases the values.
+"""
+
+from collections.abc import Collection, Hashable, Sequence
+from pathlib import Path
+
+from splitbrain.experiments.compare.sides.pairing import NewestRuns, Runs, seeds_text
+from splitbrain.experiments.define.plan.plan import matrix_label
+from splitbrain.experiments.define.plan.seed_axis import OF_SEEDS
+from splitbrain.experiments.define.scenario import PLACE, SCENARIO
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.filters import RunFilter, select_entries
+from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.text.plurals import counted
+
+
+def folders_in_scope(store: Path, filters: RunFilter, names: Sequence[str]) -> set[str]:
+    """The runs that would be selected without `--where` and `--ok`, the filters that can depend on results."""
+    wider = filters._replace(where=None, ok=None)
+    if not names:
+        return {entry.folder for entry in select_entries(store, wider)}
+    return {entry.folder for name in names for entry in select_entries(store, wider, name)}
+
+
+def with_filtered_out(
+    store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun], *, in_scope: Collection[str] = ()
+) -> list[Runs]:
+    """The sides, each with the number of its design's runs that are not selected, and a note on them.
+
+    Those are runs of the side's own groups, and runs of other groups whose folders are `in_scope`.
+    """
+    stored = {entry.folder: entry for entry in entries(store) if entry.state == "complete"}
+    selected_folders = {run.path.name for run in selected}
+    unselected = [entry for entry in stored.values() if entry.folder not in selected_folders]
+
+    noted_sides = []
+    for side in sides:
+        kept = [stored[run.path.name] for run in side.runs if run.path.name in stored]
+        designs, setups = set(map(_design_in_group, kept)), {entry.setup for entry in kept}
+        dropped = set()
+        for entry in unselected:
+            if _design_in_group(entry) in designs or (entry.folder in in_scope and entry.setup in setups):
+                dropped.add(_case_and_seed(entry))
+        dropped -= set(map(_case_and_seed, kept))
+        noted_sides.append(_noted(side, [seed for _, seed in dropped]))
+    return noted_sides
+
+
+def _design_in_group(entry: Entry) -> Hashable:
+    point = {path: value for path, value in entry.matrix.items() if path not in (SCENARIO, PLACE, *OF_SEEDS)}
+    return entry.group or entry.folder, entry.experiment, entry.fabric, entry.variant, matrix_label(point)
+
+
+def _case_and_seed(entry: Entry) -> tuple[Hashable, int]:
+    """What runs that repeat each other have in common."""
+    return entry.setup, entry.seed
+
+
+def _noted(side: Runs, dropped_seeds: Sequence[int]) -> Runs:
+    """`dropped_seeds` has the seed of each run that was left out."""
+    left_out = list(side.runs.left_out) if isinstance(side.runs, NewestRuns) else []
+    if not {run.plan.seed for run in side.runs}.isdisjoint(dropped_seeds):
+        left_out.append(f"{counted(len(dropped_seeds), 'run')}, by the filters; its values are those of the other runs")
+    elif dropped_seeds:
+        seeds = seeds_text(sorted(set(dropped_seeds)))
+        left_out.append(f"{seeds}, by the filters; its values are those of the other seeds")
+    return Runs(side.name, NewestRuns(side.runs, left_out, filtered_out=len(dropped_seeds)))

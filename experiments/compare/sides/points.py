@@ -1,0 +1,104 @@
+"""Splits two sides into the variants and matrix points that both have, because no client saw a mean over them."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from splitbrain.experiments.compare.sides.pairing import Matched, as_in_file, coordinates_of, match
+from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, code, parameters
+from splitbrain.experiments.define.plan import plain_text
+from splitbrain.experiments.define.plan.plan import last_word
+from splitbrain.experiments.define.plan.scenarios import design_of, row_title, scenario_of
+from splitbrain.experiments.define.scenario import PLACE, SCENARIO, title_at
+from splitbrain.experiments.results.store import StoredRun
+
+SELF_EXPLAINING = ("experiment", "variant", "fabric", SCENARIO, PLACE)  # their value alone names a point
+MIXED = "all runs"  # the point of a side that has none in common with the baseline
+
+
+def split_by_point(baseline: Sequence[StoredRun], matched: Matched) -> dict[str, Matched]:
+    """The name of each point -> its runs, in the order of their file.
+
+    Args:
+        baseline: all runs of side a, so that a point has the same name for every other side.
+    """
+    axes = [axis for axis in matched.shared if _varies(axis, baseline)]
+    runs = (*matched.a, *matched.b)
+    coordinates = {run.path: coordinates_of(run) for run in runs}
+    if _has_several_groups(matched.a) and _has_several_groups(matched.b):
+        coordinates = {run.path: _settings(run) | coordinates[run.path] for run in runs}
+        of_a = [coordinates[run.path] for run in matched.a]
+        of_b = [coordinates[run.path] for run in matched.b]
+        axes = _refined(axes, of_a, of_b)
+    titles = _schedule_titles(baseline)
+    for values in coordinates.values():
+        scenario = values.get(SCENARIO, "")
+        values[SCENARIO] = titles.get(scenario, scenario)
+
+    def by_name(side: Sequence[StoredRun]) -> dict[str, list[StoredRun]]:
+        points: dict[str, list[StoredRun]] = {}
+        for run in as_in_file(side):
+            name = " ".join(_words(coordinates[run.path], axes)) or MIXED
+            points.setdefault(name, []).append(run)
+        return points
+
+    points_a, points_b = by_name(matched.a), by_name(matched.b)
+    return {name: match(points_a.get(name, []), points_b.get(name, [])) for name in points_a | points_b}
+
+
+def _varies(axis: str, runs: Sequence[StoredRun]) -> bool:
+    return len({coordinates_of(run).get(axis) for run in runs}) > 1
+
+
+def _has_several_groups(runs: Sequence[StoredRun]) -> bool:
+    return len({run.origin.group for run in runs}) > 1
+
+
+def _schedule_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
+    """A title for each schedule in a matrix, whose name is only a checksum; none if two would have the same title."""
+    titles = {}
+    for run in runs:
+        if not run.plan.scenario and (scenario := scenario_of(run.plan)):
+            titles[scenario.name] = scenario.title
+    return titles if len(set(titles.values())) == len(titles) else {}
+
+
+def scenario_titles(points: Mapping[str, Mapping[str, Matched]]) -> dict[str, str]:
+    """Point -> the title of its scenario's row, with its design and place; only where that tells it from the others."""
+    pairs = [pair for sides in points.values() for pair in sides.values()]
+    designs = {design_of(run.plan) for pair in pairs for run in pair.a}
+    titles = {}
+    for point, sides in points.items():
+        plans = [run.plan for pair in sides.values() for run in (*pair.a, *pair.b)]
+        scenarios = [plan.scenario for plan in plans if plan.scenario]
+        if point and len({scenario.name for scenario in scenarios}) == 1:
+            design = design_of(plans[0]) if len(designs) > 1 else ""
+            place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
+            title = title_at(row_title(plans), place)
+            titles[point] = f"{design}: {title}" if design else title
+    counts = Counter(titles.values())
+    return {point: title for point, title in titles.items() if counts[title] == 1}
+
+
+def _settings(run: StoredRun) -> dict[str, str]:
+    settings: dict[str, Any] = parameters(run) | code(run)
+    return {path: plain_text(value) for path, value in settings.items() if path not in NO_SETTINGS}
+
+
+def _refined(axes: list[str], a: Sequence[dict[str, str]], b: Sequence[dict[str, str]]) -> list[str]:
+    """Add the settings that divide both sides alike, as when each has a group from before a change and one after."""
+
+    def cells(side: Sequence[dict[str, str]], paths: Sequence[str]) -> set[tuple[str | None, ...]]:
+        return {tuple(map(run.get, paths)) for run in side}
+
+    for path in dict.fromkeys(path for run in a for path in run):
+        finer = [*axes, path]
+        if len(cells(a, finer)) > len(cells(a, axes)) and cells(a, finer) == cells(b, finer):
+            axes = finer
+    return axes
+
+
+def _words(values: dict[str, str], axes: Sequence[str]) -> Iterator[str]:
+    for axis in axes:
+        if value := values.get(axis):
+            yield value if axis in SELF_EXPLAINING else f"{last_word(axis)}={value}"

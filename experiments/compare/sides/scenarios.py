@@ -1,0 +1,141 @@
+"""Compares sides that ran under the same scenarios: each place with the same place, and never two scenarios.
+
+Each side has a table (`Survival`) with a row for each scenario and a column for each of its designs. A cell holds the
+runs at each place, that is, at each node or region that the scenario's fault was aimed at.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.findings import direction_of_changes, findings_of
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, match
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.survival.builder import survival_of, table_of
+from splitbrain.experiments.results.survival.table import Outcome, Place, Survival
+
+
+def tables_of_sides(sides: Sequence[ComparableSide]) -> dict[str, Survival]:
+    """Each side's table by its letter; empty unless each side has one that shares a cell with the baseline's."""
+    tables = {}
+    for side, runs in sides:
+        table = survival_of((run.plan, run.summary) for run in runs if run.summary)
+        if not table:
+            return {}
+        tables[side.letter] = table
+    all_share_cells = all(_shared_cells(tables["a"], table) for table in tables.values())
+    return tables if all_share_cells else {}
+
+
+def shown_tables(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]) -> tuple[Survival, ...]:
+    """One table with a column for each side, if each is a single design. Otherwise the table of each side."""
+    if _are_single_designs(tables.values()):
+        return (table_of({side.title: tables[side.letter].runs for side, _ in sides}),)
+    return tuple(tables.values())
+
+
+def _are_single_designs(tables: Iterable[Survival]) -> bool:
+    """Whether there are tables, and each has one design. Such designs are partners whatever they are called."""
+    return {len(table.designs) for table in tables} == {1}
+
+
+def tables_by_design(
+    titles: Mapping[str, str], tables: Mapping[str, Survival]
+) -> Iterator[tuple[str, tuple[str, ...], Survival]]:
+    """For each design that several sides have: its name, their letters, and a table with a column for each of them.
+
+    If each side is a single design, there is one such table, and its name is empty.
+    """
+    are_single = _are_single_designs(tables.values())
+    designs = ("",) if are_single else tables["a"].designs
+    for design in designs:
+        runs_by_letter = {}
+        for letter, table in tables.items():
+            for column, column_design in enumerate(table.designs):
+                if are_single or column_design == design:
+                    runs_by_letter[letter] = table.runs_of(column)
+        if len(runs_by_letter) > 1:
+            runs_by_title = {titles[letter]: runs for letter, runs in runs_by_letter.items()}
+            yield design, tuple(runs_by_letter), table_of(runs_by_title)
+
+
+def cell_records(comparison: Comparison) -> Iterator[dict[str, Any]]:
+    """The cells of all sides as plain values, each with the direction of its `change` at all places together."""
+    findings_by_run = _gains_and_losses_by_run(comparison)
+    has_column_for_each_side = len(comparison.survival) == 1
+    for side, table in zip(comparison.sides, comparison.survival, strict=False):
+        for cell in table.records():
+            title = cell["design"] if has_column_for_each_side else side.title
+            findings: list[Finding] = []
+            if title != comparison.title("a"):
+                run_ids = [run_id for place in cell["places"] for run_id in place["runs"]]
+                for run_id in run_ids:
+                    findings += findings_by_run.get(run_id, ())
+            yield {"side": title, **cell, "change": direction_of_changes(findings)}
+
+
+def _gains_and_losses_by_run(comparison: Comparison) -> dict[str, list[Finding]]:
+    """By the id of a run, the earned gains and losses of its side in each part that has the run."""
+    findings_by_run: dict[str, list[Finding]] = {}
+    for part in comparison.parts:
+        for side in part.sides[1:]:
+            findings = findings_of(part, side.letter)
+            earned = [finding for finding in findings if finding.word != "changed" and not finding.is_unearned]
+            for run_id in side.runs:
+                findings_by_run.setdefault(run_id, []).extend(earned)
+    return findings_by_run
+
+
+def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]) -> dict[str, dict[str, Matched]]:
+    """Point -> letter -> runs: the worst place of each side, in the cells where one of them has no partner.
+
+    Without these points, a side's worst place would not be judged if the other side lacks it.
+    """
+    run_by_id = {run.origin.run: run for _, runs in sides for run in runs}
+
+    def runs_at(place: Place) -> list[StoredRun]:
+        return [run_by_id[summary.run] for _, summary in place.runs]
+
+    points: dict[str, dict[str, Matched]] = {}
+    for letter, table in tables.items():
+        for name, baseline_cell, side_cell in _shared_cells(tables["a"], table):
+            baseline_worst, side_worst = baseline_cell.gravest, side_cell.gravest
+            if not baseline_worst or not side_worst:
+                continue
+            shared_places = {place.name for place in baseline_cell.places} & {place.name for place in side_cell.places}
+            if baseline_worst.name not in shared_places or side_worst.name not in shared_places:
+                point = f"{name} at the worst place"
+                points.setdefault(point, {})[letter] = match(runs_at(baseline_worst), runs_at(side_worst))
+    return points
+
+
+def runs_in_shared_cells(tables: Mapping[str, Survival]) -> set[str]:
+    """The ids of the runs in the cells that are compared."""
+    run_ids: set[str] = set()
+    for letter, table in tables.items():
+        if letter == "a":
+            continue
+        for _, baseline_cell, side_cell in _shared_cells(tables["a"], table):
+            for place in (*baseline_cell.places, *side_cell.places):
+                run_ids.update(summary.run for _, summary in place.runs)
+    return run_ids
+
+
+def _shared_cells(baseline: Survival, side: Survival) -> list[tuple[str, Outcome, Outcome]]:
+    """The cells that two tables share: each name, with the baseline's cell and the side's."""
+    with_design = not _are_single_designs([baseline, side])
+    baseline_cells = _cells_by_name(baseline, with_design=with_design)
+    side_cells = _cells_by_name(side, with_design=with_design)
+    return [(name, cell, side_cells[name]) for name, cell in baseline_cells.items() if name in side_cells]
+
+
+def _cells_by_name(table: Survival, *, with_design: bool) -> dict[str, Outcome]:
+    """The cells that have runs, by names such as `kill` or, with the design, `raft kill`."""
+    cells = {}
+    for row in table.rows:
+        for design, cell in zip(table.designs, row.cells, strict=True):
+            if cell.places:
+                name = f"{design} {row.name}" if with_design else row.name
+                cells[name] = cell
+    return cells

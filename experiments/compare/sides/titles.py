@@ -1,0 +1,275 @@
+"""Names the sides of a comparison, and the designs in a list or a chart, however they were selected.
+
+A side's *title*, such as `raft nodes=5`, has two parts. Its *label* (`raft`) is its tag, variant, experiment or fabric.
+Its *words* (`nodes=5`) are the settings, faults or code in which it differs from the sides that have the same label.
+
+A *reference* such as `@last~1`, `NAME~1` or an id says nothing to a reader, and moves with the next run. It only names
+sides that differ in nothing.
+"""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.compare.sides.pairing import Runs, seeds_text
+from splitbrain.experiments.compare.sides.settings import (
+    LACKING,
+    Designs,
+    Setting,
+    differing_details,
+    differing_settings,
+    first_setup,
+)
+from splitbrain.experiments.compare.sides.setups import setups_of
+from splitbrain.experiments.define.plan import point_name
+from splitbrain.experiments.define.plan.scenarios import design_of
+from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.marks import read_marks
+from splitbrain.experiments.results.store.naming import steps_back
+
+MOST_IN_ALL = 2  # if more settings differ, a title has only those in which its side is unusual
+MOST_IN_TITLE = 3  # further settings become `and 2 more`
+SHORTEST_ID_PREFIX = 4  # characters
+USUAL = "usual settings"  # the title of the side that is unusual in nothing
+
+
+class Names(NamedTuple):
+    """The names of some sides. `titles`, `labels` and `words` have an entry for each side."""
+
+    titles: tuple[str, ...]  # each stands alone: `dynamo`, `fsync=10ms`, `raft nodes=5`
+    labels: tuple[str, ...]  # the part of each title that is no setting, such as its variant; it may be empty
+    settings: tuple[Setting, ...]  # all that differ
+    words: tuple[tuple[str, ...], ...] = ()  # the settings that describe each side, also if its title has fewer
+    usual: tuple[str, ...] = ()  # the values that the titles leave out, such as `fsync=1ms`
+    untagged: tuple[str, ...] = ()  # the titles as the JSON has them, if tags may follow labels: `raft (main)`
+
+    @property
+    def order(self) -> list[int]:
+        """The indexes of the sides, sorted by their labels as given and then by the size of their values."""
+        sorted_values = [setting.order for setting in self.settings]
+
+        def rank(index: int) -> list[int]:
+            places = [self.labels.index(self.labels[index])]
+            for setting, values in zip(self.settings, sorted_values, strict=True):
+                places.append(values.index(setting.values[index]))
+            return places
+
+        return sorted(range(len(self.titles)), key=rank)
+
+
+def name_sides(sides: Sequence[Runs]) -> Names:
+    """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
+    designs = [setups_of(side.runs) for side in sides]
+    chosen = ["" if _is_reference(side) else side.name for side in sides]
+    tags = ["" if name else tag for name, tag in zip(chosen, _distinctive_tags(sides), strict=True)]
+    has_labels = any(_labels(designs))
+    if not has_labels:
+        chosen = [name or tag for name, tag in zip(chosen, tags, strict=True)]
+
+    seeds = []
+    references = []
+    for side, name in zip(sides, chosen, strict=True):
+        seeds.append(seeds_text([run.plan.seed for run in side.runs]))
+        references.append("" if name else _short_reference(side))
+    numbered = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
+    names = name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbered))
+    if not has_labels:
+        return names
+    tagged = (f"{title} ({tag})" if tag else title for title, tag in zip(names.titles, tags, strict=True))
+    return names._replace(titles=tuple(tagged), untagged=names.titles)
+
+
+def name_designs(
+    sides: Sequence[Designs], *, chosen: Sequence[str] = (), last_resorts: Sequence[Sequence[str]] = ()
+) -> Names:
+    """Name sides by their setups. Equal setups get equal titles.
+
+    Args:
+        chosen: for each side the name that the user gave it, or "".
+        last_resorts: texts for each side, which are tried in turn for the sides that nothing else tells apart.
+    """
+    settings = differing_settings(sides)
+    labels = _labels(sides)
+    words, usual = _words_and_usual_values(labels, settings)
+    untitled = USUAL if usual else ""
+
+    # A name that the user chose is the whole title. The side keeps its other words, for views that have room.
+    title_words = [list(side_words) for side_words in words]
+    for index, name in enumerate(chosen):
+        if name:
+            labels[index] = name
+            title_words[index] = []
+            words[index] = [word for word in words[index] if word != name]
+
+    def titles_so_far() -> list[str]:
+        return [title or untitled for title in _joined(labels, title_words)]
+
+    # Sides that still have equal titles are told apart by details, such as the commit, and then by the last resorts.
+    for detail in differing_details(sides):
+        added_words = _where_needed(titles_so_far(), detail.words)
+        if any(added_words):
+            settings.append(detail)
+        for index, word in enumerate(added_words):
+            if word:
+                words[index].append(word)
+                title_words[index].append(word)
+    for texts in last_resorts:
+        labels = _appended(labels, _where_needed(titles_so_far(), texts))
+
+    titles = []
+    for side, title in zip(sides, _titles(labels, title_words), strict=True):
+        titles.append(title or untitled or first_setup(side).experiment)
+    return Names(
+        titles=tuple(titles),
+        labels=tuple(_without_repeated(labels, settings)),
+        settings=tuple(settings),
+        words=tuple(map(tuple, words)),
+        usual=tuple(usual),
+    )
+
+
+def is_id(name: str, run: StoredRun) -> bool:
+    """Whether a run was named by @last, an id, the prefix of an id or a folder."""
+    if name.startswith("@") or run.path.name in name:
+        return True
+    return len(name) >= SHORTEST_ID_PREFIX and (run.origin.run.startswith(name) or run.origin.group.startswith(name))
+
+
+def _is_reference(side: Runs) -> bool:
+    """Whether a side's name only says where to find its runs, and is not one that the user chose."""
+    run = side.runs[0]
+    generated_names = (design_of(without_seed_axis(run.plan)), design_of(run.plan), point_name(run.plan))
+    name_without_steps, _ = steps_back(side.name)  # `NAME` of `NAME~1`
+    if side.name in generated_names or name_without_steps == run.plan.experiment:
+        is_also_tag = side.name in read_marks(run.path).tags
+        return not is_also_tag
+    return is_id(side.name, run)
+
+
+def _distinctive_tags(sides: Sequence[Runs]) -> list[str]:
+    """For each side a tag that some of its runs have, and no run of another side; else ""."""
+    tags_by_side = [_tags_of(side) for side in sides]
+    sides_with_tag = Counter(tag for tags in tags_by_side for tag in tags)
+    distinctive = []
+    for tags in tags_by_side:
+        unshared = [tag for tag in tags if sides_with_tag[tag] == 1]
+        distinctive.append(min(unshared, default=""))
+    return distinctive
+
+
+def _tags_of(side: Runs) -> set[str]:
+    return {tag for run in side.runs for tag in read_marks(run.path).tags}
+
+
+def _short_reference(side: Runs) -> str:
+    """The name as requested, except that a run's folder is shortened to its id."""
+    run = side.runs[0]
+    return run.origin.run if run.path.name in side.name else side.name
+
+
+def _labels(sides: Sequence[Designs]) -> list[str]:
+    """Each side's variant; and its experiment and fabric, unless the variants are enough."""
+    variants = _field_of_each(sides, "variant")
+    labels = [""] * len(sides)
+    if len(set(variants)) > 1:
+        labels = _appended(labels, variants)
+
+    experiments = _field_of_each(sides, "experiment")
+    are_variants_enough = all(labels) and len(set(labels)) == len(labels)
+    if len(set(experiments)) > 1 and not are_variants_enough:
+        labels = _appended(experiments, labels)
+
+    fabrics = _field_of_each(sides, "fabric")
+    return _appended(labels, _where_needed(labels, fabrics))
+
+
+def _field_of_each(sides: Sequence[Designs], field: str) -> list[str]:
+    """For each side, the value that all its designs have in a field of `Setup`; "" if they differ in it."""
+    common_values = []
+    for side in sides:
+        values = {getattr(setup, field) for setup in side.values()}
+        common_values.append(values.pop() if len(values) == 1 else "")
+    return common_values
+
+
+def _words_and_usual_values(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
+    """For each side the words of its title, such as `fsync=10ms`; and the usual values that some titles leave out."""
+    differing_paths = {label: _paths_differing_within(label, labels, settings) for label in set(labels)}
+    sides_by_setting: dict[Setting, list[int]] = {}
+    for setting in settings:
+        if sides := [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]:
+            sides_by_setting[setting] = sides
+    rare_values = _count_rare_values(sides_by_setting)
+    words: list[list[str]] = [[] for _ in labels]
+    usual: list[str] = []
+    for setting, concerned_sides in sides_by_setting.items():
+        # The usual values are those of one side. The commonest of each may fit no design: five servers in 1+1+1.
+        usual_value = setting.values[min(concerned_sides, key=lambda index: rare_values[index])]
+        word_of_side = setting.words
+        for index in concerned_sides:
+            value = setting.values[index]
+            is_always_named = setting.is_axis or len(differing_paths[labels[index]]) <= MOST_IN_ALL
+            if is_always_named or value not in (usual_value, LACKING):
+                words[index].append(word_of_side[index])
+            elif value != LACKING and word_of_side[index] not in usual:
+                usual.append(word_of_side[index])
+    return words, usual
+
+
+def _count_rare_values(sides_by_setting: Mapping[Setting, Sequence[int]]) -> Counter[int]:
+    """By the index of each side, the number of settings in which it does not have the commonest value."""
+    counts: Counter[int] = Counter()
+    for setting, sides in sides_by_setting.items():
+        commonest, _ = Counter(setting.values[index] for index in sides).most_common(1)[0]
+        counts.update(index for index in sides if setting.values[index] != commonest)
+    return counts
+
+
+def _paths_differing_within(label: str, labels: Sequence[str], settings: Sequence[Setting]) -> set[str]:
+    """The settings that differ among the sides with this label. A side without a label is compared with all sides."""
+    peers = [index for index, other in enumerate(labels) if other == label or not label]
+    paths = set()
+    for setting in settings:
+        if len({setting.values[index] for index in peers}) > 1:
+            paths.add(setting.path)
+    return paths
+
+
+def _titles(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
+    """Each label with its words. A long list of words is cut short, unless that gives two sides one title."""
+    short_titles = _joined(labels, [_cut_short(side_words) for side_words in words])
+    whole_titles = _joined(labels, words)
+    return short_titles if len(set(short_titles)) == len(set(whole_titles)) else whole_titles
+
+
+def _cut_short(words: Sequence[str]) -> Sequence[str]:
+    surplus = len(words) - MOST_IN_TITLE
+    if surplus <= 1:  # `and 1 more` would be no shorter than the word itself
+        return words
+    return [*words[:MOST_IN_TITLE], f"and {surplus} more"]
+
+
+def _joined(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
+    return [" ".join((label, *side_words)).strip() for label, side_words in zip(labels, words, strict=True)]
+
+
+def _appended(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
+    return [f"{title} {text}".strip() for title, text in zip(titles, texts, strict=True)]
+
+
+def _where_needed(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
+    """For each side its text, if the texts differ among the sides that have its title; else "".
+
+    A side with an empty title is compared with all sides.
+    """
+    texts_by_title: dict[str, set[str]] = {"": set(texts)}
+    for title, text in zip(titles, texts, strict=True):
+        texts_by_title.setdefault(title, set()).add(text)
+    return [text if len(texts_by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]
+
+
+def _without_repeated(labels: Sequence[str], settings: Sequence[Setting]) -> Sequence[str]:
+    """No labels if they only repeat a setting, as those of `--group-by` do."""
+    is_repeated = any(list(labels) == setting.words for setting in settings)
+    return [""] * len(labels) if is_repeated else labels

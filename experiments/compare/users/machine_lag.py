@@ -1,0 +1,234 @@
+"""Counts a change between two sides only if it is there both as measured and without the machine's lag.
+
+Any other is unknown. Checks and anomalies always count. So do stale reads on one side alone, which have their own
+allowance for lag in `one_sided.py`.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from math import inf
+from statistics import fmean
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow, UnknownChange
+from splitbrain.experiments.compare.metrics.one_sided import Counts
+from splitbrain.experiments.compare.metrics.rows import is_about_staleness
+from splitbrain.experiments.compare.metrics.seeds import values_of
+from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.users.cells import CellKey, Cells
+from splitbrain.experiments.compare.users.measures import (
+    ANSWERED,
+    FAILOVER,
+    LARGE,
+    LATENCIES,
+    MEAN,
+    MEDIAN,
+    STALE,
+    THROUGHPUT,
+    Measure,
+)
+from splitbrain.experiments.compare.users.user_changes import CellChange
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.store import StoredRun, Summary
+from splitbrain.experiments.results.store.lag import (
+    EXPLAINS,
+    HOST_LAG,
+    best_value,
+    has_lag,
+    is_unmet_by_lag,
+    lag_of,
+    lag_range,
+    with_lag_bound,
+)
+
+MAY_BE_LAG = "may be due to the machine's lag"
+LEAST_KEPT = 0.25  # of a measured difference; two values near 0 can have any ratio
+EQUAL_LAG = 2  # the factor within which the handlers of two sides count as equally late
+
+
+class Pair(NamedTuple):
+    """A value of the side that was measured worse, and of the other. None: it is not known."""
+
+    worse: float | None
+    better: float | None
+
+    @classmethod
+    def of_means(cls, worse: Counts, better: Counts) -> "Pair":
+        return cls(_mean(worse), _mean(better))
+
+
+def _mean(values: Counts) -> float | None:
+    known = [value for value in values if value is not None and value != inf]
+    return fmean(known) if known else None
+
+
+def is_due_to_lag(measured: Pair, best: Pair, *, has_equal_lag: bool) -> bool:
+    """Whether the values without lag fail to show half of a measured change, as a difference or as a ratio.
+
+    The ratio counts only with `has_equal_lag`. The lag's estimate is an upper bound that grows with a wait, so it
+    takes more from the slower side.
+    """
+    worse, better = measured
+    if worse is None or better is None or worse == better:
+        return False
+    if best.worse is None:
+        return True
+    if (worse - best.worse) / (worse - better) < EXPLAINS:
+        return False
+    if not has_equal_lag or best.better is None or min(worse, better, best.worse) <= 0:
+        return True
+    best_worse, best_better = best.worse, best.better
+    if worse < better:  # a rate, whose inverse is a wait
+        worse, better, best_worse, best_better = 1 / worse, 1 / better, 1 / best_worse, 1 / (best_better or worse)
+    keeps_difference = best_worse - best_better >= LEAST_KEPT * (worse - better)
+    keeps_ratio = best_worse >= best_better * (worse / better) ** (1 - EXPLAINS)
+    return not (keeps_difference and keeps_ratio)
+
+
+class CellLag:
+    """The cells of users as they were, and the `best` that they could have been without lag."""
+
+    def __init__(self, cells: Cells, best: Cells) -> None:
+        self._cells, self._best = cells, best
+
+    def unexplained(self, changes: Mapping[CellKey, CellChange], matched: Matched) -> dict[CellKey, CellChange]:
+        """A side's changes without the confirmed ones that are due to lag. The others fail no gate anyway."""
+        return {
+            place: change
+            for place, change in changes.items()
+            if not (change.mark and self._is_explained(place, change, matched))
+        }
+
+    def _is_explained(self, place: CellKey, change: CellChange, matched: Matched) -> bool:
+        (sides,) = _worse_and_better(change.word, matched)
+        worse, better = sides
+        if not _has_lag(worse) or (place.measure is STALE and not any(self._cells.values(place, better))):
+            return False
+        measured = Pair.of_means(*(self._cells.values(place, runs) for runs in sides))
+        best = Pair.of_means(*([self._best_value(place, run) for run in runs] for runs in sides))
+        return is_due_to_lag(measured, best, has_equal_lag=_has_equal_lag(*sides))
+
+    def _best_value(self, place: CellKey, run: StoredRun) -> float | None:
+        """None if the run has no value, or if its lag has an unknown effect on it."""
+        (value,) = self._best.values(place, [run])
+        if value is None or run.summary is None or place.measure in (*LATENCIES, MEAN):
+            return value
+        lag = lag_of(run.summary)
+        if lag.hides_answers or (lag.is_large and place.measure in (STALE, FAILOVER)):
+            return None
+        if place.measure is THROUGHPUT:  # by Little's law
+            return value * self._cells.waited_ms(place, run) / self._best.waited_ms(place, run)
+        return value
+
+
+def unknown_changes(
+    letter: str, matched: Matched, *, measured: Mapping[CellKey, CellChange], counted: Mapping[CellKey, CellChange]
+) -> Iterator[UnknownChange]:
+    """The changes for a side's users that lag may have made, and the large ones that it may have hidden.
+
+    Args:
+        measured: all changes of the side's cells.
+        counted: those of them that are `CellLag.unexplained`.
+    """
+    confirmed = {(place.measure, change.word) for place, change in counted.items() if change.mark}
+    for place, change in measured.items():
+        if place not in counted and (place.measure, change.word) not in confirmed:
+            yield UnknownChange(letter, change.word, place.measure.title, is_large=abs(change.levels) >= LARGE)
+    decided = {measure for measure, _ in confirmed}
+    for measure in (MEDIAN, ANSWERED, THROUGHPUT):
+        if measure not in decided:
+            if _may_be_far_better(measure, matched.b, than=matched.a):
+                yield UnknownChange(letter, "better", measure.title)
+            if _may_be_far_better(measure, matched.a, than=matched.b):
+                yield UnknownChange(letter, "worse", measure.title)
+
+
+def _may_be_far_better(measure: Measure, runs: Sequence[StoredRun], *, than: Sequence[StoredRun]) -> bool:
+    """Whether the value of some runs is only a bound, which leaves room for a large change against other runs."""
+    own, other = lag_range(measure.metric, _summaries(runs)), lag_range(measure.metric, _summaries(than))
+    if own is None or other is None or not own.bound:
+        return False
+    return measure.level(other.measured) - measure.level(own.best) >= LARGE
+
+
+def without_lag_changes(part: Comparison, matched: Mapping[str, Matched]) -> Comparison:
+    """The part in which metrics and expectations are unknown if lag explains their change."""
+    if not any(_has_lag((*pair.a, *pair.b)) for pair in matched.values()):
+        return part
+    unknown = list(part.due_to_lag)
+    metrics, judged = [], []
+    for row in (_with_lag_bounds(row, matched[row.of]) for row in part.metrics):
+        if row.shown and _is_metric_due_to_lag(row, matched[row.of]):
+            metrics.append(replace(row, word="unknown", looks=None, note=MAY_BE_LAG))
+            if row.votes:
+                unknown.append(UnknownChange(row.of, row.looks or row.word, title_of(row.name)))
+        else:
+            metrics.append(row)
+    for verdicts in part.judged:
+        if _is_expectation_due_to_lag(verdicts, matched[verdicts.of]):
+            judged.append(replace(verdicts, word="unknown", note=MAY_BE_LAG))
+            unknown.append(UnknownChange(verdicts.of, verdicts.word, f'"{expectation_words(verdicts.name)}"'))
+        else:
+            judged.append(verdicts)
+    return replace(part, metrics=tuple(metrics), judged=tuple(judged), due_to_lag=tuple(unknown))
+
+
+def _with_lag_bounds(row: MetricRow, matched: Matched) -> MetricRow:
+    return replace(
+        row,
+        spread_a=with_lag_bound(row.spread_a, row.name, _summaries(matched.a)),
+        spread_b=with_lag_bound(row.spread_b, row.name, _summaries(matched.b)),
+    )
+
+
+def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
+    metric = metric_definition(row.name)
+    word = row.looks or row.word
+    if word not in CHANGES or metric.is_anomaly:
+        return False
+    if is_about_staleness(metric) and not (row.a and row.b):
+        return False
+    for sides in _worse_and_better(word, matched.for_performance() if metric.of_performance else matched):
+        worse, _ = sides
+        measured = Pair.of_means(*(values_of(row.name, runs) for runs in sides))
+        best = Pair.of_means(*([best_value(row.name, summary) for summary in _summaries(runs)] for runs in sides))
+        if _has_lag(worse) and is_due_to_lag(measured, best, has_equal_lag=_has_equal_lag(*sides)):
+            return True
+    return False
+
+
+def _is_expectation_due_to_lag(row: JudgedRow, matched: Matched) -> bool:
+    if row.kind != "expect" or row.word not in CHANGES:
+        return False
+    ((worse, _),) = _worse_and_better(row.word, matched)
+    for summary in _summaries(worse):
+        for line in summary.expect:
+            if line.text == row.name and line.holds is False and not is_unmet_by_lag(summary, line):
+                return False
+    return True
+
+
+def _worse_and_better(word: str, matched: Matched) -> list[tuple[Sequence[StoredRun], Sequence[StoredRun]]]:
+    """The runs of the worse side and of the better one. A metric without a better direction gives both orders."""
+    if word == "worse":
+        return [(matched.b, matched.a)]
+    if word == "better":
+        return [(matched.a, matched.b)]
+    return [(matched.b, matched.a), (matched.a, matched.b)]
+
+
+def _summaries(runs: Sequence[StoredRun]) -> list[Summary]:
+    return [run.summary for run in runs if run.summary]
+
+
+def _has_equal_lag(worse: Sequence[StoredRun], better: Sequence[StoredRun]) -> bool:
+    """Whether the handlers of the worse side ran not much later than those of the other."""
+    worse_ms, better_ms = (_mean(values_of(HOST_LAG, runs)) or 0 for runs in (worse, better))
+    return worse_ms <= EQUAL_LAG * better_ms
+
+
+def _has_lag(runs: Sequence[StoredRun]) -> bool:
+    return any(map(has_lag, _summaries(runs)))

@@ -1,0 +1,77 @@
+"""The results of the tests on tables of users, as data: how each cell changed, and how well the seeds support that."""
+
+from enum import IntEnum
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare.answer.minority import Minority
+from splitbrain.experiments.compare.users.measures import Measure
+from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.results.overview.cell import Mark
+
+
+class Certainty(IntEnum):
+    """How well the seeds support a change. One that is merely possible fails no gate."""
+
+    POSSIBLE = 1
+    PROBABLE = 2
+    SURE = 3
+
+
+class CellChange(NamedTuple):
+    """How a cell of the table of users differs from the baseline's."""
+
+    levels: float  # see `measures.py`; a loss is positive
+    certainty: Certainty
+    chance: float  # that noise made it
+    is_even: bool  # whether it holds in most windows of its period
+
+    @property
+    def word(self) -> Literal["worse", "better"]:
+        return "worse" if self.levels > 0 else "better"
+
+    @property
+    def mark(self) -> Mark:
+        if self.certainty is Certainty.PROBABLE:
+            return "probably worse" if self.levels > 0 else "probably better"
+        return self.word if self.certainty is Certainty.SURE else ""
+
+    @property
+    def kind(self) -> tuple[str, bool]:
+        """Its direction, and whether it is at least probable. Changes of one kind are shown together."""
+        return self.word, bool(self.mark)
+
+
+class Undecided(NamedTuple):
+    """The measures of users that the noise leaves open, by their titles."""
+
+    titles: tuple[str, ...] = ()
+    may_be_worse: tuple[str, ...] = ()  # those that leave room for a loss that matters
+    look_worse: tuple[str, ...] = ()  # those of them whose mean got worse
+
+
+class UserRow(NamedTuple):
+    """Users who fare alike."""
+
+    title: str  # `reads from eu-west-1`
+    share: float  # of their workload's requests
+    spreads: tuple[OverSeeds | None, ...]  # for each side
+    changes: tuple[CellChange | None, ...]
+    quoted: tuple[OverSeeds | None, ...] = ()  # what a sentence has in place of `spreads`, if the row has a change
+    minorities: tuple[Minority | None, ...] = ()  # for each side, the quoted values of the few seeds that changed
+
+
+class Section(NamedTuple):
+    """One measure in one period, for all users."""
+
+    measure: Measure
+    when: str  # empty for the whole run
+    phase: str  # the most similar label of metrics: `during=crash`
+    seconds: float
+    is_joined: bool  # whether it has several windows
+    is_main: bool  # whether it is of interest without a change
+    rows: tuple[UserRow, ...]
+    measure_title: str  # that of a downtime has its margin
+
+    @property
+    def title(self) -> str:
+        return f"{self.measure_title} {self.when or 'in the whole run'}"

@@ -1,0 +1,107 @@
+"""Tests each side's table of users against the baseline's, and puts the result into a comparison."""
+
+from collections.abc import Mapping, Sequence
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.compare.comparison import Comparison, MetricRow, UnknownChange
+from splitbrain.experiments.compare.sides.pairing import Matched, by_letter
+from splitbrain.experiments.compare.users.cells import Cells
+from splitbrain.experiments.compare.users.faults import cut_to_equal_faults, has_unequal_times
+from splitbrain.experiments.compare.users.lateness import with_shared_limits
+from splitbrain.experiments.compare.users.machine_lag import CellLag, unknown_changes
+from splitbrain.experiments.compare.users.marks import SideTests
+from splitbrain.experiments.compare.users.measures import FAILOVER
+from splitbrain.experiments.compare.users.sections import cell_rows, sections_of
+from splitbrain.experiments.compare.users.stored_tables import tables_without_lag
+from splitbrain.experiments.compare.users.user_changes import Section, Undecided
+from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.store import StoredRun
+
+_Value = TypeVar("_Value")
+
+
+def with_users_tested(
+    part: Comparison, matched: Mapping[str, Matched], tables: Mapping[str, Table], *, pairs: int, is_table: bool
+) -> Comparison | None:
+    """The part with its cells of users; None unless every side has requests.
+
+    Args:
+        tables: by the id of the run.
+        pairs, is_table: see `SideTests`.
+    """
+    sides = by_letter(matched)
+    runs: list[StoredRun] = []
+    for side_runs in sides.values():
+        with_requests = [run for run in side_runs if run.origin.run in tables and tables[run.origin.run].groups()]
+        if not with_requests:
+            return None
+        runs += with_requests
+    tables = {run.origin.run: tables[run.origin.run] for run in runs}
+    lagging = tables_without_lag(runs)
+    best_tables = with_shared_limits(sides.values(), tables | lagging) if lagging else None
+    tables = with_shared_limits(sides.values(), tables)
+    sections: list[Section] = []
+    rows: list[MetricRow] = []
+    undecided: dict[str, Undecided] = {}
+    due_to_lag: list[UnknownChange] = []
+    for batch in _batches(matched):
+        best = _cells_of(batch, best_tables) if best_tables else None
+        cells = _cells_of(batch, tables, best)
+        tested = {letter: pair.for_performance() for letter, pair in batch.items()}
+        tests = {letter: SideTests(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in tested.items()}
+        all_changes = {letter: tests[letter].changes() for letter in batch}
+        changes = all_changes
+        if best:
+            lag = CellLag(cells, best)
+            changes = {letter: lag.unexplained(all_changes[letter], tested[letter]) for letter in batch}
+            for letter, pair in tested.items():
+                due_to_lag += unknown_changes(letter, pair, measured=all_changes[letter], counted=changes[letter])
+        sections += (
+            _widened_to_all_sides(section, list(cells.sides), list(sides))
+            for section in sections_of(cells, changes, batch)
+        )
+        rows += cell_rows(cells, changes, paired={letter: pair.paired for letter, pair in batch.items()})
+        undecided |= {letter: tests[letter].undecided(all_changes[letter]) for letter in batch}
+    return replace(
+        part,
+        cells=tuple(rows),
+        undecided=undecided,
+        due_to_lag=tuple(dict.fromkeys(due_to_lag)),
+        users=tuple(section for section in sections if section.measure is not FAILOVER),
+        failovers=tuple(section for section in sections if section.measure is FAILOVER),
+    )
+
+
+def _cells_of(batch: Mapping[str, Matched], tables: Mapping[str, Table], without_lag: Cells | None = None) -> Cells:
+    unequal = [pair for pair in batch.values() if has_unequal_times(pair)]
+    return Cells(by_letter(batch), cut_to_equal_faults(unequal, tables) if unequal else tables, without_lag)
+
+
+def _batches(matched: Mapping[str, Matched]) -> list[dict[str, Matched]]:
+    """The sides that measure the same time. Tested together, a short side would hide the faults of the others."""
+    batches: dict[object, dict[str, Matched]] = {}
+    for letter, pair in matched.items():
+        times_ns = frozenset((run.plan.warm_up_ns, run.plan.duration_ns) for run in pair.b)
+        batches.setdefault(times_ns, {})[letter] = pair
+    return list(batches.values())
+
+
+def _widened_to_all_sides(section: Section, tested: Sequence[str], letters: Sequence[str]) -> Section:
+    """A section of the `tested` sides, with an empty column for each other side."""
+
+    def widened(values: Sequence[_Value]) -> tuple[_Value | None, ...]:
+        by_side = dict(zip(tested, values, strict=False))
+        return tuple(by_side.get(letter) for letter in letters) if values else ()
+
+    rows = (
+        row._replace(
+            spreads=widened(row.spreads),
+            changes=widened(row.changes),
+            quoted=widened(row.quoted),
+            minorities=widened(row.minorities),
+        )
+        for row in section.rows
+    )
+    return section._replace(rows=tuple(rows))
