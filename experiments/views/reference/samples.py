@@ -26,6 +26,7 @@ _FENCED = re.compile(
 )
 FILE_NAME = re.compile(r"# ([\w-]+\.(?:yaml|py))\n")
 PROMPT = "$ "
+_END_OF_COMMAND = re.compile(r"(?<!\\)\n")  # a backslash continues the line
 ELLIPSIS = "..."
 COLUMNS = 100
 CHANGING = re.compile(
@@ -94,8 +95,8 @@ def _with_output(text: str, folder: Path) -> str:
     """A console block with the current output after each command."""
     entries = []
     for entry in filter(None, re.split(r"^(?=\$ )", text, flags=re.MULTILINE)):
-        command, _, previous = entry.partition("\n")
-        current = _stdout_of(command.removeprefix(PROMPT), folder)
+        command, previous = _END_OF_COMMAND.split(entry, maxsplit=1)
+        current = _stdout_of(command.removeprefix(PROMPT).replace("\\\n", " "), folder)
         if ELLIPSIS in previous.splitlines():
             current = _excerpt(current, previous)
         same = CHANGING.sub("", current).split() == CHANGING.sub("", previous).split()
