@@ -52,6 +52,7 @@ nav:
       - Measure and teach:
           - guides/scenarios.md
           - guides/clients.md
+          - guides/data-loss.md
           - guides/prometheus.md
           - guides/claims.md
       - Check and find bugs:
