@@ -1,6 +1,7 @@
 """Compares groups of users by the runs' metrics of each phase, for `Comparison.users()` and the JSON's `groups`.
 
-Only programs read these. The verdict and the gate rest on windows of time instead (`compare/users/`).
+Only programs read these. The verdict and the gate rest on windows of time instead
+(`experiments/compare/users/user_tests.py`).
 
 users.py       the groups, and the metrics that each is judged by
 groups.py      tests which of them changed
