@@ -203,9 +203,11 @@ class Runs(NamedTuple):
         The keys are those of a cell in JSON: `scenario`, `design`, `harms`, `usual_harms`, `outages`, `downtime_ms`,
         `place`, `marks`, `run` and `places`.
         """
+        from splitbrain.experiments.results.harms.runs import Run as PlanAndSummary
         from splitbrain.experiments.results.survival.builder import survival_of
 
-        table = survival_of((run.stored.plan, run.stored.summary) for run in self.runs if run.stored.summary)
+        stored = [run.stored for run in self.runs]
+        table = survival_of(PlanAndSummary(run.plan, run.summary) for run in stored if run.summary)
         return table.records() if table else []
 
     def verdicts(self) -> list[dict[str, Verdict]]:

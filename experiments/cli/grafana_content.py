@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.sides.pairing import as_in_file
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.meters.about import point_label
 from splitbrain.experiments.results.overview.stored import with_users
@@ -115,16 +116,18 @@ class Content(NamedTuple):
         """Under scenarios, the runs of the table's gravest failure, since a chart of all runs can't be read."""
         runs = (with_users(run.stored) for run in self.runs if scenario_of(run.stored.plan))
         if not (
-            table := survival_of((run.plan, run.summary) for run in runs if run.summary and run.state == "complete")
+            table := survival_of(Run(run.plan, run.summary) for run in runs if run.summary and run.state == "complete")
         ):
             return ()
         harms = harm_table(table)
         first = max(
             harms.rows,
-            key=lambda row: (row.differs, max(cell.result.gravity for cell in row.cells if cell.result)),
+            key=lambda row: (row.differs, max(cell.design_cell.gravity for cell in row.cells if cell.design_cell)),
             default=harms.usual,
         )
-        return tuple(dict.fromkeys(point_label(cell.result.typical.run[0]) for cell in first.cells if cell.result))
+        return tuple(
+            dict.fromkeys(point_label(cell.design_cell.typical.run[0]) for cell in first.cells if cell.design_cell)
+        )
 
     def _period_ns(self) -> tuple[int, int]:
         if self.sent:

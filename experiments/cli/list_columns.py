@@ -221,10 +221,11 @@ def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
 def _no_answers(entry: Entry, plans: ListedPlans) -> NoAnswers | None:
     """None if the run was removed or damaged since it was listed."""
     from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run  # lazy: the index has most
+    from splitbrain.experiments.results.harms.runs import Run
 
     folder = plans.store / entry.folder
     with suppress(StoreError):
         if (like := plans.run_like(entry)) and (content := read_description(folder).summary):
-            outage = longest_outage_of_run((like.plan, decoded(folder, SUMMARY, content, Summary)))
+            outage = longest_outage_of_run(Run(like.plan, decoded(folder, SUMMARY, content, Summary)))
             return NoAnswers(outage.length_ms, outage.harm.lasts_to_end) if outage else NoAnswers(0)
     return None

@@ -8,7 +8,7 @@ from rich.console import Console
 
 from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.define.scenario import OWN, UNTITLED
-from splitbrain.experiments.results.harms.runs import with_harms
+from splitbrain.experiments.results.harms.runs import Run, with_harms
 from splitbrain.experiments.results.harms.table.markdown import paragraphs
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
@@ -116,7 +116,7 @@ def _chosen(option: str, name: str | None, choices: Mapping[str, _Choice]) -> _C
 
 def _survival(runs: Sequence[StoredRun]) -> Survival | None:
     done = _finished(list(map(with_users, _with_harms(_without_repeated(runs)))))
-    return shown_survival([(run.plan, run.summary) for run in done])
+    return shown_survival([Run(run.plan, run.summary) for run in done])
 
 
 def _table(name: str, runs: Sequence[StoredRun], option: str) -> Survival:

@@ -48,7 +48,7 @@ from splitbrain.experiments.compare.users.stored_tables import classified_table,
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.phases import faults_among
 from splitbrain.experiments.results.harms.measure.severity import worst_first
-from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.runs import Run, against_calm
 from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.overview.results import fabrics_text
 from splitbrain.experiments.results.overview.stored import with_users
@@ -217,7 +217,7 @@ def _measured_against_calm(sides_with_runs: Sequence[ComparableSide]) -> list[Co
 def _measured_runs(side_runs: Sequence[StoredRun], references: Sequence[StoredRun]) -> list[StoredRun]:
     """One side's runs, each with its harms measured against a calm run among them or among the `references`."""
     runs = [with_users(run) if run.path.exists() else run for run in side_runs]
-    measured = against_calm((run.plan, run.summary) for run in (*runs, *references) if run.summary)
+    measured = against_calm(Run(run.plan, run.summary) for run in (*runs, *references) if run.summary)
     # Every run has a summary, since `ready` left out the others. So the filter above only narrows the type, and
     # `measured` is in the order of `runs`. The references come last, so `zip` drops them.
     return [replace(run, summary=summary) for run, (_, summary) in zip(runs, measured, strict=False)]
@@ -389,5 +389,5 @@ def _what_ran(sides_with_runs: Sequence[ComparableSide]) -> tuple[str, ...]:
     """The lines on the sides' servers, users, first leaders, keys and timeouts."""
     runs_by_title = {}
     for side, runs in sides_with_runs:
-        runs_by_title[side.title] = [(run.plan, run.summary) for run in runs if run.summary]
+        runs_by_title[side.title] = [Run(run.plan, run.summary) for run in runs if run.summary]
     return tuple(what_sides_ran(runs_by_title))

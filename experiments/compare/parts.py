@@ -37,6 +37,7 @@ from splitbrain.experiments.measure.metrics.phases import phase_of
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.measure.severity import worst_first
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.results.store.summary import StepRecord
@@ -134,9 +135,9 @@ def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
     """The harms that a cell would show for these runs and those of the typical run, the worst first."""
     if not runs:
         return ()
-    result = whole([(run.plan, run.summary) for run in runs if run.summary])
-    harms = result.example_harms
-    harms += result.typical.harms
+    cell = whole([Run(run.plan, run.summary) for run in runs if run.summary])
+    harms = cell.example_harms
+    harms += cell.typical.harms
     return worst_first(dict.fromkeys(harms))
 
 

@@ -6,6 +6,7 @@ import pytest
 from support.command import splitbrain, write
 from support.plans.small import plans_of
 
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import MAY_HIDE, NONE_FOUND, NOT_CHECKED
 from splitbrain.experiments.results.harms.table.markdown import markdown_lines
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
@@ -35,7 +36,7 @@ variants:
 def designs(tmp_path_factory):
     store = tmp_path_factory.mktemp("store")
     done = (execute(plan, store, group="g", watch=lambda _: None) for plan in plans_of(store, WIPED + VARIANTS))
-    return {run.plan.variant: [(run.plan, run.summary)] for run in done}
+    return {run.plan.variant: [Run(run.plan, run.summary)] for run in done}
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,7 @@ from support.stores import made_harms
 
 from splitbrain.experiments.cli import cli
 from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.alike_places import joined_places
 from splitbrain.experiments.results.harms.table.lines import STEPS, fitted_lines
 from splitbrain.experiments.results.harms.table.row_strips import row_strips
@@ -39,7 +40,7 @@ def store(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def table(store):
-    return harm_table(survival_of((run.plan, run.summary) for run in find_runs(store, "@last-group")))
+    return harm_table(survival_of(Run(run.plan, run.summary) for run in find_runs(store, "@last-group")))
 
 
 @pytest.mark.parametrize(("width", "blocks"), [(50, 3), (80, 2)])
@@ -106,6 +107,6 @@ def test_requests_in_flight_are_drawn_with_the_fault_that_failed_them(tmp_path):
     )
     splitbrain("run", write(tmp_path, text), store=tmp_path / "runs")
     (run,) = find_runs(tmp_path / "runs", "@last")
-    strips = row_strips(table_by_fault({"": [(run.plan, run.summary)]}).rows, 5)
+    strips = row_strips(table_by_fault({"": [Run(run.plan, run.summary)]}).rows, 5)
     assert strips.lengths_ns[0] == 2 * 10**9
     assert re.fullmatch(r"██\|.··", strips.marks[0][0])

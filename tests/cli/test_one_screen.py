@@ -18,6 +18,7 @@ from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
 from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestRows
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.results import overview
 from splitbrain.experiments.results.overview.strips import strips_of
@@ -93,13 +94,13 @@ def by_label(*runs):
 
 
 def titles(plan, summary):
-    return [row.title for row in overview({"": [(plan, summary)]}).metrics]
+    return [row.title for row in overview({"": [Run(plan, summary)]}).metrics]
 
 
 def table_of(folder, *, is_whole=False):
     designs = {}
     for run in sorted(find_runs(folder / "runs", "@last-group"), key=lambda run: run.plan.place):
-        designs.setdefault(run.plan.variant or "", []).append((run.plan, run.summary))
+        designs.setdefault(run.plan.variant or "", []).append(Run(run.plan, run.summary))
     return table_by_fault(designs, is_whole=is_whole)
 
 
@@ -304,7 +305,7 @@ def test_a_limited_workload_hides_no_other(tmp_path):
 def test_refusals_stand_beside_the_answers_that_they_count_as(small):
     effects = replace(small.summary.effects, refused=30, reasons={"refused: HTTP 503": 30})
     summary = replace(small.summary, effects=effects, metrics={"availability": 1, "operations": 40})
-    rows = {row.title: row.cells[0].text for row in overview({"": [(small.plan, summary)]}).rows}
+    rows = {row.title: row.cells[0].text for row in overview({"": [Run(small.plan, summary)]}).rows}
     assert (rows["availability"], rows["refused: HTTP 503"]) == ("100% but 75% refused", "30")
 
 
@@ -361,7 +362,7 @@ def test_the_leaders_of_two_services_are_not_two_at_once(small):
 
 
 def test_a_run_of_an_earlier_release_has_no_strips(small):
-    assert strips_of({"": [(small.plan, replace(small.summary, effects=None))]}) is None
+    assert strips_of({"": [Run(small.plan, replace(small.summary, effects=None))]}) is None
 
 
 def test_many_variants_begin_with_what_the_file_is_about_and_say_the_rest_once(tmp_path):

@@ -19,7 +19,7 @@ from splitbrain.experiments.define.spec.parts import own_settings, settings_with
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.cells.statements import statements_of
-from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.runs import Run, against_calm
 from splitbrain.experiments.results.store import find_group, find_run
 from splitbrain.experiments.results.store.harms import CauseKind, Harm, Impact, Kind
 from splitbrain.experiments.run.request import Changes, load_changed
@@ -67,8 +67,8 @@ def written(folder, text):
 
 def runs_of(path, store, *options):
     splitbrain("run", path, "--jobs", 1, *options, store=store)
-    runs = against_calm((run.plan, run.summary) for run in find_group(store, "@last-group"))
-    return {(plan.variant, plan.scenario.name, plan.seed): (plan, summary) for plan, summary in runs}
+    runs = against_calm(Run(run.plan, run.summary) for run in find_group(store, "@last-group"))
+    return {(plan.variant, plan.scenario.name, plan.seed): Run(plan, summary) for plan, summary in runs}
 
 
 def test_the_pasted_line_gives_the_same_fault_and_the_promised_harm_and_leaves_other_designs_alone(tmp_path):

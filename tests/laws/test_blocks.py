@@ -63,11 +63,13 @@ def test_a_block_and_its_cells_have_the_same_facts(number, tmp_path):
 
 def assert_numbers_are_the_cells(block, design, cell):
     known = numbers(cell.text) | {"0"}
-    if result := cell.result:
+    if result := cell.design_cell:
         # A cell has these too, but words them as a range, as `throughout`, or only if no other length stands beside.
         known |= {latency_text(wait_ms) for _, wait_ms in usual_impact(result).usual_waits_ms}
         known |= {text.split()[0] for text in known}
-        known |= {length_text(shown.harm.length_ms) for shown in result.shown if shown.topic == "outage"}
+        known |= {
+            length_text(topic_harms.harm.length_ms) for topic_harms in result.topics if topic_harms.topic == "outage"
+        }
         known |= {number for outage in result.outages for number in numbers(outage_text(outage))}
     for group in block.groups:
         if group.name not in METRICS_OF_A_STEP:

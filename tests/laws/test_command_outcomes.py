@@ -14,6 +14,7 @@ from support import command
 from support.laws.harm_truth import time_ms
 
 import splitbrain
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.query import query
 
@@ -115,7 +116,8 @@ def assert_bar_ends_with_command(summary, step, row):
 @pytest.mark.parametrize("seed", range(24))
 def test_each_stated_outcome_and_time_is_in_the_events(seed, tmp_path):
     runs = [
-        (run.stored.plan, run.stored.summary) for run in splitbrain.run(drawn_file(seed), store=tmp_path, jobs=1).runs
+        Run(run.stored.plan, run.stored.summary)
+        for run in splitbrain.run(drawn_file(seed), store=tmp_path, jobs=1).runs
     ]
     summaries = {summary.run: summary for _, summary in runs}
     given = query(tmp_path, COMMANDS).rows

@@ -14,9 +14,10 @@ from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
 
 from splitbrain.experiments.compare.designs.values import metric_text
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
 from splitbrain.experiments.results.harms.cells.words import latency_text, length_text
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import usual_impact
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import runs
@@ -41,7 +42,7 @@ def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
     rows = {row["title"]: row for row in splitbrain("compare", "--json", store=store).document["table"]["rows"]}
     designs = {name: [] for name in variants}
     for run in sorted(runs(store), key=lambda run: run.plan.seed):
-        designs[run.plan.variant].append((run.plan, run.summary))
+        designs[run.plan.variant].append(Run(run.plan, run.summary))
 
     query = f"SELECT variant, {', '.join(f'median({name}) AS {name}' for name in METRICS)} FROM runs GROUP BY ALL"
     for medians in splitbrain("sql", "--json", query, store=store).document["rows"]:
@@ -64,28 +65,28 @@ def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
             assert_medians_of_requests(cell)
             assert_median_failover(cell)
     for cell in table.usual.cells:
-        for group, wait_ms in usual_impact(cell.result).usual_waits_ms:
-            waits_ms = (dict(seed.impact.usual_waits_ms).get(group) for seed in cell.result.seeds)
+        for group, wait_ms in usual_impact(cell.design_cell).usual_waits_ms:
+            waits_ms = (dict(run_cell.impact.usual_waits_ms).get(group) for run_cell in cell.design_cell.run_cells)
             assert wait_ms == pytest.approx(sql_median(waits_ms))
 
 
 def assert_medians_of_requests(cell):
-    seeds = cell.result.seeds
+    run_cells = cell.design_cell.run_cells
     for topic in ("outage", "failed", "refused", "stale", "slow"):
-        harmed = [alone for seed in seeds if (alone := Result((seed,)).on(topic))]
+        harmed = [alone for run_cell in run_cells if (alone := DesignCell((run_cell,)).on(topic))]
         if not harmed:
             continue
-        shown = cell.result.on(topic)
+        topic_harms = cell.design_cell.on(topic)
         for figure in FIGURES:
-            assert getattr(shown.harm, figure) == pytest.approx(
+            assert getattr(topic_harms.harm, figure) == pytest.approx(
                 sql_median(getattr(alone.harm, figure) for alone in harmed)
             )
-        if len(harmed) < len(seeds):
-            assert f"in {len(harmed)} of {len(seeds)} runs" in cell.text
+        if len(harmed) < len(run_cells):
+            assert f"in {len(harmed)} of {len(run_cells)} runs" in cell.text
         if topic in ("failed", "refused"):
             assert f"{ceil(sql_median(alone.total for alone in harmed)):,}" in re.findall(r"[\d,]*\d", cell.text)
-        if topic == "outage" and not shown.harm.is_throughout:
-            assert f"for {length_text(shown.harm.length_ms)}" in cell.text
+        if topic == "outage" and not topic_harms.harm.is_throughout:
+            assert f"for {length_text(topic_harms.harm.length_ms)}" in cell.text
         if topic == "slow" and "up to" in cell.text:
             assert f"up to {latency_text(sql_median(alone.example.longest_wait_ms for alone in harmed))}" in cell.text
 
@@ -94,7 +95,9 @@ def assert_median_failover(cell):
     if "new leader after" not in cell.text:
         return
     lengths_ms = []
-    for seed in cell.result.seeds:
-        leaderless = [outage for outage in seed.outages if outage.kind == "no_leader" and not outage.stalled_leaders]
+    for run_cell in cell.design_cell.run_cells:
+        leaderless = [
+            outage for outage in run_cell.outages if outage.kind == "no_leader" and not outage.stalled_leaders
+        ]
         lengths_ms.append(sum(outage.length_ms for outage in leaderless) or None)
     assert f"new leader after {length_text(sql_median(lengths_ms))}" in cell.text

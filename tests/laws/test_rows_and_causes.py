@@ -62,7 +62,7 @@ def rows_with_losses(seed, store):
     for row in run.table().rows:
         (cell,) = row.cells
         if count := re.search(r"([\d,]+) writes? acknowledged here, and lost later", cell.text):
-            (number,) = cell.result.typical.rows
+            (number,) = cell.design_cell.typical.rows
             stated[run.impact.rows[number - 1].begin_ms] = int(count[1].replace(",", ""))
     gone = dict(run.history.rows(GONE_BY_STEP))
     require(sum(gone.values()) == lost(run), f"{lost(run)} are lost, and {gone} are gone", run.file)
@@ -95,7 +95,7 @@ def share_in_outage(requests, outage):
 
 def judged_causes(run, cell):
     """Checks each outage and error of a cell against the phrases that it follows, and yields its sort."""
-    result = cell.result
+    result = cell.design_cell
     bare_outages = {outage_text(outage, has_length=False): outage for outage in result.outages}
     for index, statement in enumerate(cell.statements):
         before = " | ".join(earlier.text for earlier in cell.statements[:index])

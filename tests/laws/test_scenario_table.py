@@ -16,6 +16,7 @@ import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.scenario import LeftOut, ScenarioPlan
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.markdown import escaped
 from splitbrain.experiments.results.store.folder import runs as stored_runs
 from splitbrain.experiments.results.store.harms import Harm, Impact
@@ -156,7 +157,7 @@ def test_the_leader_is_the_worst_place_and_its_region_is_named(tmp_path):
     cluster = {"regions": {"us-east-1": 1, "us-east-2": 1, "us-west-2": 1}}
     workload = {"register": {"rate": "40/s", "timeout": "400ms"}}
     file = BASE | {"system": raft, "cluster": cluster, "workload": workload, "scenarios": {"down": down}}
-    table = survival_of((run.stored.plan, run.stored.summary) for run in splitbrain.run(file, store=tmp_path).runs)
+    table = survival_of(Run(run.stored.plan, run.stored.summary) for run in splitbrain.run(file, store=tmp_path).runs)
     assert table.failures[0].cells[0].place == "leader"
     (leader,) = {run.first_leader for _, run in table.runs}
     assert heads(table)[0].removesuffix(")").partition(" (leader in ")[2] in (leader, leader.rpartition("-")[0])
@@ -270,7 +271,7 @@ def test_the_screen_markdown_and_junit_have_the_same_statements(tmp_path):
     assert r"| a \| \<b\>\*c\* |" in markdown
     assert "both is worse" in screen
     assert "both is worse" in markdown
-    for row in harm_table(survival_of((run.plan, run.summary) for run in stored_runs(tmp_path))).all_rows:
+    for row in harm_table(survival_of(Run(run.plan, run.summary) for run in stored_runs(tmp_path))).all_rows:
         for statement in (one for cell in row.cells for one in cell.statements):
             assert escaped(statement.text) in markdown
             assert set(statement.text.split()) <= set(screen.replace(";", " ").split())

@@ -5,6 +5,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import splitbrain
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.results import overview
 from splitbrain.experiments.results.overview.strips import strips_of
 from splitbrain.experiments.results.store import find_runs
@@ -35,7 +36,7 @@ def runs_of(tmp_path_factory):
     def run_and_open(experiment):
         store = tmp_path_factory.mktemp("runs")
         splitbrain.run(experiment, store=store)
-        return [(run.plan, run.summary) for run in find_runs(store, "@last")]
+        return [Run(run.plan, run.summary) for run in find_runs(store, "@last")]
 
     return run_and_open
 

@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.spec.document import read_tree
 from splitbrain.experiments.define.spec.points import COMMON
 from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.survival.builder import survival_of
 
 ROWS = read_tree(COMMON).plain()["scenarios"]
@@ -52,7 +53,7 @@ def changed_conclusions(seed, store):
     """The places at which one of the two files is worse than the other, without a cliff."""
     row, *both_ms, file_of = drawn(seed)
     groups = [splitbrain.run(file_of(ms), store=store, jobs=1) for ms in both_ms]
-    tables = [survival_of((run.stored.plan, run.stored.summary) for run in group.runs) for group in groups]
+    tables = [survival_of(Run(run.stored.plan, run.stored.summary) for run in group.runs) for group in groups]
     stored = {run.stored.origin.run: run.stored for group in groups for run in group.runs}
     for one, other in zip(*(table.failures[0].cells[0].places for table in tables), strict=True):
         sides = [
@@ -61,7 +62,7 @@ def changed_conclusions(seed, store):
         ]
         gate = gate_of(compare_sides(sides, with_shift=False, brief=True), "change")
         if gate.outcome == "failed" and not has_cliff(groups, row, one.name, sorted(ms["clients"] for ms in both_ms)):
-            said = [[each.text for each in statements_of(place.result)] for place in (one, other)]
+            said = [[each.text for each in statements_of(place.design_cell)] for place in (one, other)]
             yield row, one.name, gate.reason, both_ms, said
 
 

@@ -14,6 +14,7 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.sides.pairing import by_design
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.answer import worst_cell
 from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
@@ -96,7 +97,7 @@ def test_a_cell_is_untested_exactly_if_one_of_its_seeds_is(sides, skipped):
     columns = skipped[:3], skipped[3:]
     table = table_by_fault(
         {
-            side.name: [(stored.plan, stored.summary) for stored in map(with_skipped, side.runs, seeds)]
+            side.name: [Run(stored.plan, stored.summary) for stored in map(with_skipped, side.runs, seeds)]
             for side, seeds in zip(sides, columns, strict=True)
         }
     )

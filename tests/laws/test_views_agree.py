@@ -15,6 +15,7 @@ from support.outside.grafana_view import results_of
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.measure.metric_titles import short_value
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.meters.families import SERVED_FAMILY
 from splitbrain.experiments.results.overview.served import pool_title
@@ -94,7 +95,7 @@ def test_all_views_have_the_same_statements(tmp_path_factory, experiment, extras
     folder = tmp_path_factory.mktemp("views")
     ran, page, dashboard = views_of(folder, experiment | extras)
     designs = {
-        name: [(run.plan, run.summary) for run in runs] for name, runs in by_point(find_group(folder, "@last-group"))
+        name: [Run(run.plan, run.summary) for run in runs] for name, runs in by_point(find_group(folder, "@last-group"))
     }
     survival = shown_survival([run for runs in designs.values() for run in runs])
     table = harm_table(survival) if survival else table_by_fault(designs)

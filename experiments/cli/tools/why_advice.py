@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.compare.answer.sentences import clause, quoted, sentence
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.harms.table.harm_table import (
     CALM,
@@ -61,17 +61,17 @@ def advised(subject: Subject, reruns: Reruns, *, no_changes: bool) -> Answer:
     """Print the diagnosis. Then try the changes, if there is a harm and a design."""
     title, cell, design, why_not, behind_losses = subject
     events: list[Event] = []
-    if worst := next(iter(cell.result.worst_first), None) if cell.result else None:
+    if worst := next(iter(cell.design_cell.worst_first), None) if cell.design_cell else None:
         with suppress(StoreError):  # the summary has the harms even if the record is gone
             events = events_of(worst, behind_losses)
     print_now(_diagnosis_lines(title, cell, events))
     advice = None
-    if cell.result is None or worst is None:
-        why_not = NOT_TESTED if cell.result and cell.result.is_untested else NO_HARM
+    if cell.design_cell is None or worst is None:
+        why_not = NOT_TESTED if cell.design_cell and cell.design_cell.is_untested else NO_HARM
     elif no_changes:
         why_not = NOT_WANTED
     elif design:
-        advice = advice_for(design, cell.result, reruns)
+        advice = advice_for(design, cell.design_cell, reruns)
         why_not = "" if advice else NO_RERUN
     changes = [_record(one, design) for one in advice.trials] if advice and design else []
     document = {
@@ -149,8 +149,8 @@ def _record(trial: Trial, design: Design) -> dict[str, Any]:
     }
 
 
-def _phrases(result: Result) -> list[str]:
-    return [one.text for one in statements_of(result)]
+def _phrases(design_cell: DesignCell) -> list[str]:
+    return [one.text for one in statements_of(design_cell)]
 
 
 def _options(sets: Mapping[str, str]) -> str:

@@ -56,7 +56,7 @@ def of_cell(target: str, store: Path, changes: Changes, reruns: Reruns) -> Subje
     variant, scenario = only_name("--variant", changes.variant), only_name("--scenario", changes.scenario)
     table, run = cell_and_run(target, find_runs(store, target), variant, scenario)
     place = next(one for row in table.rows for one in row.cells[0].places if one.shown[1].run == run.origin.run)
-    if why_no_changes(run.plan) or not place.result.shown:
+    if why_no_changes(run.plan) or not place.design_cell.topics:
         return _subject(run.plan, _cell(table, place), None, None)
     use_kept_code(run.path, store)
     plan = plans_of(str(run.path), store, Changes(fabric=SIMULATOR)).plans[0]
@@ -90,9 +90,9 @@ def _of_file(file: Path, changes: Changes, reruns: Reruns) -> Subject:
 
 
 def _cell(table: Survival, place: Place) -> HarmCell:
-    usual = harm_table(table).usual.cells[0].result
+    usual = harm_table(table).usual.cells[0].design_cell
     assert usual  # since the table has runs
-    return cell_of(place.result, usual)
+    return cell_of(place.design_cell, usual)
 
 
 def _subject(plan: Plan, cell: HarmCell, file: Path | None, sets: Mapping[str, str] | None) -> Subject:

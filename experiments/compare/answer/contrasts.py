@@ -1,8 +1,8 @@
 """Reads one kind of figure from two cells of the table of harms, and puts the difference into words.
 
-A cell's content is a `Result`: the harms of one side in one row. It shows a phrase (`Shown`) on each topic, such as
-failed requests or an outage. A reader is a function for one kind of figure. It takes the results of the baseline and of
-a side, and returns their `Contrast`, or None if that figure is missing or would mislead.
+A cell's content is a `DesignCell`: the harms of one side in one row. It shows a phrase (`TopicHarms`) on each topic,
+such as failed requests or an outage. A reader is a function for one kind of figure. It takes the results of the
+baseline and of a side, and returns their `Contrast`, or None if that figure is missing or would mislead.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -14,8 +14,8 @@ from splitbrain.experiments.compare.metrics.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.users import measures
 from splitbrain.experiments.compare.words import versus
 from splitbrain.experiments.results.harms.cells import cause_words, words
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.medians import MedianOutage, Shown
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import MedianOutage, TopicHarms
 from splitbrain.experiments.results.harms.cells.phrases import requests_of_clients
 from splitbrain.experiments.results.harms.cells.stated import has_less_throughput
 from splitbrain.experiments.results.harms.cells.statements import topic_text
@@ -42,7 +42,7 @@ class Contrast(NamedTuple):
     side_harm: float
 
 
-Reader: TypeAlias = Callable[[Result, Result], Contrast | None]
+Reader: TypeAlias = Callable[[DesignCell, DesignCell], Contrast | None]
 
 
 def readers_of(finding: Finding) -> Sequence[Reader]:
@@ -72,7 +72,7 @@ def readers_of(finding: Finding) -> Sequence[Reader]:
     return []
 
 
-def _request_counts(slot: Slot, baseline: Result, side: Result) -> Contrast | None:
+def _request_counts(slot: Slot, baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The number of failed or of refused requests: `fails 53 requests, not 2`."""
     baseline_count, baseline_runs = _count_requests(baseline, slot)
     side_count, side_runs = _count_requests(side, slot)
@@ -84,19 +84,19 @@ def _request_counts(slot: Slot, baseline: Result, side: Result) -> Contrast | No
     return Contrast(clause, f"{slot} requests", baseline_text, side_text, baseline_count, side_count)
 
 
-def _count_requests(result: Result, slot: Slot) -> tuple[int, str]:
+def _count_requests(cell: DesignCell, slot: Slot) -> tuple[int, str]:
     """How many requests of clients a cell shows as failed or refused, and `_in_some_runs` for those."""
-    phrases = [phrase for phrase in result.shown if phrase.topic == slot and not phrase.harm.is_unknown]
+    phrases = [phrase for phrase in cell.topics if phrase.topic == slot and not phrase.harm.is_unknown]
     count = sum(requests_of_clients(phrase) for phrase in phrases)
-    return count, _in_some_runs(result, phrases)
+    return count, _in_some_runs(cell, phrases)
 
 
-def _in_some_runs(result: Result, phrases: Sequence[Shown]) -> str:
+def _in_some_runs(cell: DesignCell, phrases: Sequence[TopicHarms]) -> str:
     """A suffix such as ` in 2 of 5 runs` if only some runs have these phrases; otherwise empty."""
-    return result.in_runs(phrases[0].runs) if phrases else ""
+    return cell.in_runs(phrases[0].runs) if phrases else ""
 
 
-def _occurs_without_faults(slot: Slot, baseline: Result, side: Result) -> bool:
+def _occurs_without_faults(slot: Slot, baseline: DesignCell, side: DesignCell) -> bool:
     """Whether either side has this harm without faults too.
 
     A fault's cell then has only what the fault added, so its figure can't be compared with the other side's.
@@ -105,10 +105,10 @@ def _occurs_without_faults(slot: Slot, baseline: Result, side: Result) -> bool:
     return any(harm.slot == slot for harm in usual_harms)
 
 
-def _item_counts(stated: Stated, baseline: Result, side: Result) -> Contrast | None:
+def _item_counts(stated: Stated, baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The number of lost or doubled items of one kind, if both sides know it: `loses at least 7 writes, not 0`."""
-    baseline_phrases = [phrase for phrase in baseline.shown if stated_by(phrase.harm) == stated]
-    side_phrases = [phrase for phrase in side.shown if stated_by(phrase.harm) == stated]
+    baseline_phrases = [phrase for phrase in baseline.topics if stated_by(phrase.harm) == stated]
+    side_phrases = [phrase for phrase in side.topics if stated_by(phrase.harm) == stated]
     if any(phrase.harm.is_unknown for phrase in (*baseline_phrases, *side_phrases)):
         return None
     baseline_count = sum(phrase.total for phrase in baseline_phrases)
@@ -123,14 +123,14 @@ def _item_counts(stated: Stated, baseline: Result, side: Result) -> Contrast | N
     return Contrast(clause, f"{stated.fate} {stated.item}s", baseline_text, side_text, baseline_count, side_count)
 
 
-def _qualified(amount: str, result: Result, phrases: Sequence[Shown]) -> str:
+def _qualified(amount: str, cell: DesignCell, phrases: Sequence[TopicHarms]) -> str:
     """An amount with the reservations that its phrases have: `at least 7 in 2 of 5 runs`."""
     if any(phrase.harm.is_lower_bound for phrase in phrases):
         amount = f"at least {amount}"
-    return amount + _in_some_runs(result, phrases)
+    return amount + _in_some_runs(cell, phrases)
 
 
-def _outages(baseline: Result, side: Result) -> Contrast | None:
+def _outages(baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The time without answers: `gives no answers in eu for 3 s, not 6 s`.
 
     It can be compared if the same users have an outage on both sides, or if one side is unharmed.
@@ -155,15 +155,15 @@ def _outages(baseline: Result, side: Result) -> Contrast | None:
     return Contrast(clause, f"no answers{whom}", baseline_text, side_text, baseline_ms, side_ms)
 
 
-def _outage_in_all_runs(result: Result) -> Unanswered | None:
-    phrase = result.on("outage")
-    if phrase is None or phrase.runs:  # `runs` is 0 if all runs have the phrase
+def _outage_in_all_runs(cell: DesignCell) -> Unanswered | None:
+    phrase = cell.on("outage")
+    if phrase is None or not phrase.is_in_all_runs:
         return None
     return Unanswered(phrase.harm, phrase)
 
 
-def _is_harmed(result: Result) -> bool:
-    return bool(result.on("outage") or result.on("failed") or result.on("slow"))
+def _is_harmed(cell: DesignCell) -> bool:
+    return bool(cell.on("outage") or cell.on("failed") or cell.on("slow"))
 
 
 def _whom_suffix(outage: Unanswered) -> str:
@@ -178,7 +178,7 @@ def _length_text(outage: Unanswered | None) -> str:
     return f"at least {length}" if outage.harm.lasts_to_end else length
 
 
-def _failover_times(baseline: Result, side: Result) -> Contrast | None:
+def _failover_times(baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The time to a new leader, if the same service elected one on both sides."""
     baseline_failover, side_failover = _first_failover(baseline), _first_failover(side)
     if not baseline_failover or not side_failover or baseline_failover.service != side_failover.service:
@@ -191,11 +191,11 @@ def _failover_times(baseline: Result, side: Result) -> Contrast | None:
     return Contrast(clause, "time to a new leader", baseline_text, side_text, baseline_ms, side_ms)
 
 
-def _first_failover(result: Result) -> MedianOutage | None:
-    return next((outage for outage in result.outages if outage.is_failover), None)
+def _first_failover(cell: DesignCell) -> MedianOutage | None:
+    return next((outage for outage in cell.outages if outage.is_failover), None)
 
 
-def _throughputs(baseline: Result, side: Result) -> Contrast | None:
+def _throughputs(baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The throughput of a closed loop, if it fell on both sides. This figure includes their failures and outages."""
     baseline_phrase, side_phrase = baseline.on("slow"), side.on("slow")
     if not baseline_phrase or not side_phrase:
@@ -208,7 +208,7 @@ def _throughputs(baseline: Result, side: Result) -> Contrast | None:
     return Contrast(clause, "throughput", baseline_text, side_text, baseline_harm, side_harm)
 
 
-def _cell_phrases(slot: Slot, baseline: Result, side: Result) -> Contrast | None:
+def _cell_phrases(slot: Slot, baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """Slow or stale answers, in the very words of their cells."""
     baseline_phrase, side_phrase = baseline.on(slot), side.on(slot)
     if not any(phrase and phrase.harm.count >= words.FEW for phrase in (baseline_phrase, side_phrase)):
@@ -231,14 +231,14 @@ def _cell_phrases(slot: Slot, baseline: Result, side: Result) -> Contrast | None
     return Contrast(clause, f"{slot} answers", baseline_text, side_text, baseline_harm, side_harm)
 
 
-def _size_of_harm(phrase: Shown | None) -> float:
+def _size_of_harm(phrase: TopicHarms | None) -> float:
     """The number of a phrase's requests, times their latency if they are slow."""
     if phrase is None:
         return 0
     return phrase.harm.count * (phrase.harm.wait_ms or 1)
 
 
-def _usual_latencies(finding: Finding, baseline: Result, side: Result) -> Contrast | None:
+def _usual_latencies(finding: Finding, baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The median latency without faults, of the users for whom it moved: `answers reads in 1.4 ms, not 360 ms`."""
     found_baseline_ms, found_side_ms = finding.values
     if not baseline.is_usual or not found_baseline_ms or not found_side_ms:

@@ -14,7 +14,8 @@ from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.findings import findings_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.words import has_numbers_of
-from splitbrain.experiments.results.harms.cells.design_cell import Result, under_all_steps, whole
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, under_all_steps, whole
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import CALM, CHECKS, HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.store import StoredRun
 
@@ -33,8 +34,8 @@ class _CellPair(NamedTuple):
     """The cells of the baseline and of a side in one row."""
 
     title: str  # of the row; empty if a sentence need not name it
-    baseline: Result
-    side: Result
+    baseline: DesignCell
+    side: DesignCell
     baseline_text: str  # as the cell displays it
     side_text: str
     is_of_failure: bool  # whether the row is that of a fault
@@ -108,11 +109,11 @@ def _cells_in_rows(rows: Sequence[HarmRow], table: HarmTable, columns: _Columns,
     for row in rows:
         baseline = row.cells[columns.baseline]
         side = row.cells[columns.side]
-        if baseline.result and side.result:
+        if baseline.design_cell and side.design_cell:
             yield _CellPair(
                 title=_row_title(design, row, table),
-                baseline=baseline.result,
-                side=side.result,
+                baseline=baseline.design_cell,
+                side=side.design_cell,
                 baseline_text=baseline.text,
                 side_text=side.text,
                 is_of_failure=row is not table.usual and row is not table.checks,
@@ -140,8 +141,8 @@ def _cells_of_scenario(part: Comparison, letter: str, table: HarmTable, columns:
     )
 
 
-def _harms_under_faults(runs: Sequence[StoredRun]) -> Result:
-    return whole([(run.plan, run.summary) for run in runs if run.summary])
+def _harms_under_faults(runs: Sequence[StoredRun]) -> DesignCell:
+    return whole([Run(run.plan, run.summary) for run in runs if run.summary])
 
 
 def _joined_steps(table: HarmTable) -> HarmRow:
@@ -149,8 +150,8 @@ def _joined_steps(table: HarmTable) -> HarmRow:
     joined_cells = []
     for column, usual_cell in enumerate(table.usual.cells):
         statements = tuple(statement for row in table.rows for statement in row.cells[column].statements)
-        result = under_all_steps(usual_cell.result.runs) if usual_cell.result else None
-        joined_cells.append(HarmCell(result, statements))
+        design_cell = under_all_steps(usual_cell.design_cell.runs) if usual_cell.design_cell else None
+        joined_cells.append(HarmCell(design_cell, statements))
     return HarmRow((ALL_STEPS,), tuple(joined_cells))
 
 
@@ -158,10 +159,10 @@ def _is_self_contained(row: HarmRow, columns: _Columns) -> bool:
     """Whether a row covers equally many steps in both columns, and no harm goes on into it from an earlier row."""
     step_counts = set()
     for column in columns:
-        result = row.cells[column].result
-        if result is None:
+        design_cell = row.cells[column].design_cell
+        if design_cell is None:
             continue
-        typical_run = result.typical
+        typical_run = design_cell.typical
         if typical_run.ongoing:
             return False
         step_counts.add(typical_run.step_count)

@@ -31,6 +31,7 @@ from splitbrain.experiments.compare.words import has_lag_bound, side_texts
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import StoredRun
 
 ALL_USERS = "all users"
@@ -159,8 +160,8 @@ def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
 
 def _outage_ms(runs: Sequence[StoredRun]) -> float:
     """The longest time without answers that a cell would state for these runs."""
-    result = whole([(run.plan, run.summary) for run in runs if run.summary])
-    outage = longest_outage(result)
+    cell = whole([Run(run.plan, run.summary) for run in runs if run.summary])
+    outage = longest_outage(cell)
     return outage.length_ms if outage else 0
 
 

@@ -74,7 +74,7 @@ def _harm_table(rows: Sequence[DesignRow]) -> HarmTable:
     if not rows[0].has_failures:
         return table_by_fault(runs_by_letter)
     for letter, runs in runs_by_letter.items():
-        runs_by_letter[letter] = [(plan if plan.scenario else as_scenario(plan), summary) for plan, summary in runs]
+        runs_by_letter[letter] = [Run(plan if plan.scenario else as_scenario(plan), summary) for plan, summary in runs]
     return harm_table(table_of(runs_by_letter))
 
 

@@ -19,7 +19,13 @@ from splitbrain.experiments.define.plan.scenarios import (
     scenario_of,
 )
 from splitbrain.experiments.define.spec.amounts import size_order
-from splitbrain.experiments.results.harms.cells.design_cell import Result, at_the_end, before_faults, periods_of, whole
+from splitbrain.experiments.results.harms.cells.design_cell import (
+    DesignCell,
+    at_the_end,
+    before_faults,
+    periods_of,
+    whole,
+)
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import BEYOND_CALM, FAULTS
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
@@ -34,16 +40,16 @@ class Case(NamedTuple):
     failure: str  # its title; without scenarios, the titles of all steps
     is_calm: bool  # whether it is the case without a fault
     runs: Sequence[Run]
-    cells: Sequence[Result]  # in the table of harms: those of the requests, and then `at_the_end`
+    cells: Sequence[DesignCell]  # in the table of harms: those of the requests, and then `at_the_end`
     is_by_step: bool = False  # whether each step of the schedule has a cell of its own
 
     @property
-    def at_the_end(self) -> Result:
+    def at_the_end(self) -> DesignCell:
         """The cell with the checks and the losses."""
         return self.cells[-1]
 
     @property
-    def periods(self) -> Sequence[Result]:
+    def periods(self) -> Sequence[DesignCell]:
         """Its cells, with one for all steps together. Without faults, that has what follows a change of load."""
         if self.is_by_step:
             return periods_of(self.runs)
@@ -238,7 +244,7 @@ def _split_by_failure(runs: Sequence[StoredRun], *, variants_are_failures: bool)
             failure = str(run.plan.variant)
         else:
             failure = ""
-        runs_by_failure.setdefault(failure, []).append((run.plan, run.summary))
+        runs_by_failure.setdefault(failure, []).append(Run(run.plan, run.summary))
     return list(runs_by_failure.values())
 
 
@@ -252,8 +258,8 @@ def _cases_by_step(runs_by_letter: Mapping[str, list[Run]]) -> dict[str, list[Ca
     request_rows = [row for row in table.all_rows if row is not table.checks]
     cases = {}
     for column, (letter, runs) in enumerate(runs_by_letter.items()):
-        results = [row.cells[column].result for row in request_rows]
-        cells = [result for result in results if result]
+        design_cells = [row.cells[column].design_cell for row in request_rows]
+        cells = [design_cell for design_cell in design_cells if design_cell]
         cells.append(at_the_end(runs))
         first_plan, _ = runs[0]
         cases[letter] = [Case(step_titles, is_calm=not first_plan.chaos, runs=runs, cells=cells, is_by_step=True)]

@@ -20,11 +20,11 @@ def spared_line(steps: Sequence[Steps]) -> str:
     cells = [cell for of_rows in steps for row in of_rows.harms.all_rows for cell in row.cells]
     if any(_is_in_doubt(cell) for cell in cells):
         return ""
-    results = [cell.result for cell in cells if cell.result]
-    occurring = {shown.topic for result in results for shown in result.shown}
+    design_cells = [cell.design_cell for cell in cells if cell.design_cell]
+    occurring = {topic_harms.topic for design_cell in design_cells for topic_harms in design_cell.topics}
     if "outage" in occurring:  # those who waited for its end got slow answers
         occurring.add("slow")
-    metrics = [seed.summary.metrics for result in results for seed in result.seeds]
+    metrics = [run_cell.summary.metrics for design_cell in design_cells for run_cell in design_cell.run_cells]
     if not all(ANSWERED in of_run for of_run in metrics):
         return ""
     # A few harmed requests may be in no cell, but they are in the metrics.
@@ -37,5 +37,5 @@ def spared_line(steps: Sequence[Steps]) -> str:
 
 
 def _is_in_doubt(cell: HarmCell) -> bool:
-    was_late = cell.result is not None and any(seed.machine_late for seed in cell.result.seeds)
+    was_late = cell.design_cell is not None and any(run_cell.machine_late for run_cell in cell.design_cell.run_cells)
     return was_late or any(statement.aspect == "unknown" for statement in cell.statements)

@@ -15,9 +15,9 @@ from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.harms.cells import words
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.medians import Shown, median_count, median_harm
-from splitbrain.experiments.results.harms.cells.run_cell import Seed, topics_of
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms, median_count, median_harm
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell, topics_of
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_in
 from splitbrain.experiments.results.harms.table.harm_table import checks_losses
 from splitbrain.experiments.results.overview.check_results import (
@@ -190,25 +190,25 @@ def slow_value(case: Case) -> Value:
     """The share of all requests that the case's cells call slow, in open loops."""
     seed_values = []
     for index, (_, summary) in enumerate(case.runs):
-        slow_requests = sum(_slow_requests(cell.seeds[index]) for cell in case.cells)
+        slow_requests = sum(_slow_requests(cell.run_cells[index]) for cell in case.cells)
         all_requests = max(1, slow_requests, summary.metrics.get("operations", 0))
         seed_values.append(SeedValue(summary, slow_requests / all_requests))
     return _median_value(seed_values, _like_metric(STALE))
 
 
-def _slow_requests(seed: Seed) -> int:
+def _slow_requests(run_cell: RunCell) -> int:
     """A harm with a throughput is that of a closed loop, and `lowest_rate_value` shows it."""
-    return sum(harm.count for harm in seed.of_kinds("slow") if harm.throughput_ops_s is None)
+    return sum(harm.count for harm in run_cell.of_kinds("slow") if harm.throughput_ops_s is None)
 
 
 def lowest_rate_value(case: Case) -> Value:
     """The lowest throughput of a closed loop that the case's cells state, or else that of the whole run."""
     seed_values = []
     for index, (_, summary) in enumerate(case.runs):
-        seed_in_cells = [cell.seeds[index] for cell in case.cells]
+        seed_in_cells = [cell.run_cells[index] for cell in case.cells]
         rates_ops_s: list[float] = []
-        for seed in seed_in_cells:
-            rates_ops_s += _harmed_rates_ops_s(seed)
+        for run_cell in seed_in_cells:
+            rates_ops_s += _harmed_rates_ops_s(run_cell)
         rates_ops_s += seed_in_cells[0].impact.usual_throughputs_ops_s.values()
         if rates_ops_s:
             whole_run_ops_s = summary.metrics.get(THROUGHPUT, inf)
@@ -216,10 +216,10 @@ def lowest_rate_value(case: Case) -> Value:
     return _median_value(seed_values, _like_metric(THROUGHPUT))
 
 
-def _harmed_rates_ops_s(seed: Seed) -> list[float]:
+def _harmed_rates_ops_s(run_cell: RunCell) -> list[float]:
     """The throughputs that a cell states for one seed, during its outage or its slowness."""
     rates_ops_s = []
-    for phrase in topics_of(seed).values():
+    for phrase in topics_of(run_cell).values():
         if phrase.topic in ("outage", "slow") and phrase.harm.throughput_ops_s is not None:
             rates_ops_s.append(phrase.harm.throughput_ops_s)
     return rates_ops_s
@@ -259,7 +259,7 @@ def outage_value(case: Case) -> Value:
     seed_values = []
     outages = []
     for index, (_, summary) in enumerate(case.runs):
-        if outage := longest_outage_in(Result((cell.seeds[index],)) for cell in periods):
+        if outage := longest_outage_in(DesignCell((cell.run_cells[index],)) for cell in periods):
             outages.append(outage)
             seed_values.append(SeedValue(summary, outage.length_ms, outage.harm.lasts_to_end))
         elif summary.impact and summary.impact.users:
@@ -274,10 +274,10 @@ def outage_value(case: Case) -> Value:
     return _of_some_runs(value, len(seed_values), case)
 
 
-def losses_in(case: Case) -> dict[Stated, list[Shown]]:
+def losses_in(case: Case) -> dict[Stated, list[TopicHarms]]:
     """For each kind of loss or doubling, the phrases that state it at the end of a case. Proven ones come first."""
-    phrases_by_loss: dict[Stated, list[Shown]] = {}
-    for phrase in case.at_the_end.shown:
+    phrases_by_loss: dict[Stated, list[TopicHarms]] = {}
+    for phrase in case.at_the_end.topics:
         if loss := stated_by(phrase.harm):
             phrases_by_loss.setdefault(loss, []).append(phrase)
     return phrases_by_loss
@@ -285,7 +285,7 @@ def losses_in(case: Case) -> dict[Stated, list[Shown]]:
 
 def loss_value(loss: Stated, case: Case) -> Value:
     """The count of one kind of loss or doubling: `12`, `0 (12 in 2 of 5 runs)`, `12 may be` or `not checked`."""
-    counts = (_loss_of_seed(loss, seed) for seed in case.at_the_end.seeds)
+    counts = (_loss_of_seed(loss, run_cell) for run_cell in case.at_the_end.run_cells)
     seed_values = [count for count in counts if count is not None]
     value = _median_value(seed_values, _count_text)
     phrases = losses_in(case).get(loss)
@@ -303,15 +303,17 @@ def loss_value(loss: Stated, case: Case) -> Value:
     return value
 
 
-def _loss_of_seed(loss: Stated, seed: Seed) -> SeedValue | None:
+def _loss_of_seed(loss: Stated, run_cell: RunCell) -> SeedValue | None:
     """None if the run can't tell, or did not look."""
-    harms = [harm for harm in seed.harms if stated_by(harm) == loss]
+    harms = [harm for harm in run_cell.harms if stated_by(harm) == loss]
     if proven := [harm for harm in harms if not harm.is_unknown]:
-        return SeedValue(seed.summary, sum(harm.count for harm in proven), any(harm.is_lower_bound for harm in proven))
-    is_checked = loss.kind == "doubled" or checks_losses([seed.run])
-    if harms or not is_checked or not is_counted(loss, seed.run):
+        return SeedValue(
+            run_cell.summary, sum(harm.count for harm in proven), any(harm.is_lower_bound for harm in proven)
+        )
+    is_checked = loss.kind == "doubled" or checks_losses([run_cell.run])
+    if harms or not is_checked or not is_counted(loss, run_cell.run):
         return None
-    return SeedValue(seed.summary, 0)
+    return SeedValue(run_cell.summary, 0)
 
 
 def check_value(name: str, case: Case) -> Value:

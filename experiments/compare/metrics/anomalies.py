@@ -69,7 +69,7 @@ def counts_of(anomaly: AnomalyKind, matched: Matched) -> tuple[list[float | None
     all_looked_alike = len({_search_for_losses(run) for run in (*matched.a, *matched.b)}) == 1
 
     def count_in(run: StoredRun) -> float | None:
-        if run.summary is None or (anomaly.stated and not is_counted(anomaly.stated, (run.plan, run.summary))):
+        if run.summary is None or (anomaly.stated and not is_counted(anomaly.stated, Run(run.plan, run.summary))):
             return None
         return _count(anomaly, run.summary, all_looked_alike=all_looked_alike)
 

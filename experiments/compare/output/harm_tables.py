@@ -43,7 +43,7 @@ def _tables_of_parts(sides: Sequence[ComparableSide], parts: Sequence[Comparison
     """A table by fault for each part in which the harms of every side were measured."""
     run_by_id: dict[str, Run] = {}
     for _, runs in sides:
-        run_by_id.update({run.origin.run: (run.plan, run.summary) for run in runs if run.summary})
+        run_by_id.update({run.origin.run: Run(run.plan, run.summary) for run in runs if run.summary})
     if len(sides) > 2 and not parts[0].point:
         # The table of designs counts the runs without a partner too, and the cells must agree with it.
         parts = [replace(parts[0], sides=tuple(_with_runs(side, runs) for side, runs in sides))]

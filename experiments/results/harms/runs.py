@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import cache, lru_cache, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,7 +28,12 @@ if TYPE_CHECKING:  # the search imports numpy, which showing a summary does not 
     from splitbrain.experiments.results.harms.evidence.gather import Evidence
     from splitbrain.experiments.results.harms.impact import Calm
 
-Run: TypeAlias = tuple[Plan, Summary]
+
+class Run(NamedTuple):
+    """What was to be run, and what came of it."""
+
+    plan: Plan
+    summary: Summary
 
 
 def impact_of_new_run(
@@ -110,7 +115,7 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
         impact = remembered(folders, "harms against the calm run", Impact | None, partial(measure, *folders))
         return with_checks_and_doubles(replace(summary, impact=impact), calm_run) if impact else summary
 
-    return [(plan, measured(plan, summary)) for plan, summary in runs]
+    return [Run(plan, measured(plan, summary)) for plan, summary in runs]
 
 
 def _calm_by_design(runs: Iterable[Run]) -> dict[tuple[str, str, str, int], Summary]:

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import chain
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.define.plan import Plan
@@ -14,6 +14,7 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import own_among
 from splitbrain.experiments.measure.over_seeds import statistic_name
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.lost_clients import loss_text
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.cell import NOT_CHECKED, Mark, Row, VariantCell
@@ -45,8 +46,6 @@ from splitbrain.experiments.results.overview.readings import (
 from splitbrain.experiments.results.overview.user_rows import Columns, detailed_rows, reason_rows
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.text.plurals import counted
-
-Run: TypeAlias = tuple[Plan, Summary]
 
 TWO_LEADERS = "leader_overlap_ms"
 MOST_CHECKS = 3  # with more, those that always passed share a row

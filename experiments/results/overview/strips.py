@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.experiments.results.harms.cells.user_names import short_region
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.marks import FINE, IDLE, keys_of
-from splitbrain.experiments.results.overview.results import Run
 from splitbrain.experiments.results.store.timeline import STEPS, FaultSteps, LeaderSteps, Timeline
 from splitbrain.experiments.text.plurals import counted
 

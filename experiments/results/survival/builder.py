@@ -14,9 +14,8 @@ from splitbrain.experiments.define.plan.scenarios import design_of, is_baseline,
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.harms.cells.design_cell import whole
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
-from splitbrain.experiments.results.harms.runs import against_calm
-from splitbrain.experiments.results.overview.results import Run
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
+from splitbrain.experiments.results.harms.runs import Run, against_calm
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.results.store.timeline import UserGroup, UserTimeline
@@ -61,7 +60,7 @@ def survival_of(runs: Iterable[Run]) -> Survival | None:
     names = design_names(plans)
     designs: dict[str, list[Run]] = {}
     for plan, summary in runs:
-        designs.setdefault(names[design_of(plan)], []).append((plan, summary))
+        designs.setdefault(names[design_of(plan)], []).append(Run(plan, summary))
     for design_runs in designs.values():
         if len({(plan.experiment, plan.fabric) for plan, _ in design_runs}) > 1:
             return None  # one column would mix runs that can't be compared
@@ -92,7 +91,7 @@ def table_of(designs: _RunsByDesign) -> Survival:
     for design, runs in designs.items():
         for plan, summary in against_calm(runs):
             if is_baseline(plan):
-                baselines[design].append((plan, summary))
+                baselines[design].append(Run(plan, summary))
             elif scenario := scenario_of(plan):
                 cell_runs.append(_CellRun(scenario, design, plan, summary))
     calm_row, failure_rows = _rows(cell_runs, list(designs), baselines)
@@ -151,7 +150,7 @@ def _grouped_by_scenario(cell_runs: Sequence[_CellRun]) -> dict[str, _RowRuns]:
         row_runs = runs_by_scenario.setdefault(scenario.name, _RowRuns(plans=[], by_design={}))
         row_runs.plans.append(plan)
         runs_by_place = row_runs.by_design.setdefault(design, {})
-        runs_by_place.setdefault(scenario.place, []).append((plan, summary))
+        runs_by_place.setdefault(scenario.place, []).append(Run(plan, summary))
     return runs_by_scenario
 
 
@@ -198,26 +197,26 @@ def _outcome(runs_by_place: _RunsByPlace, calm_runs: Sequence[Run]) -> Outcome:
     calm_by_seed = {}
     for plan, summary in calm_runs:
         if summary.state == "complete" and setup_of(plan) in setups:
-            calm_by_seed[plan.seed] = (plan, summary)
+            calm_by_seed[plan.seed] = Run(plan, summary)
     return Outcome(tuple(_place(name, runs, calm_by_seed) for name, runs in runs_by_place.items()))
 
 
 def _place(name: str, runs: Sequence[Run], calm_by_seed: Mapping[int, Run]) -> Place:
     """The downtime and the marks of one place, over its seeds."""
-    result = whole(runs)
+    cell = whole(runs)
     downtimes_ms = []
     marks_by_seed = []
-    for seed in result.seeds:
-        plan, _ = seed.run
+    for run_cell in cell.run_cells:
+        plan, _ = run_cell.run
         calm = calm_by_seed.get(plan.seed)
-        downtimes_ms.append(_downtime_ms(seed.run, calm))
-        marks_by_seed.append(_marks(seed, calm))
+        downtimes_ms.append(_downtime_ms(run_cell.run, calm))
+        marks_by_seed.append(_marks(run_cell, calm))
     are_bounds = ["not_recovered" in marks for marks in marks_by_seed]
 
     def interest(index: int) -> tuple[bool, ...]:
         """A run with a graver mark is of more interest; among equals, the typical one is."""
         has_grave_marks = [mark in marks_by_seed[index] for mark in GRAVE]
-        return (*has_grave_marks, result.seeds[index] is result.typical)
+        return (*has_grave_marks, cell.run_cells[index] is cell.typical)
 
     return Place(
         name=name,
@@ -225,7 +224,7 @@ def _place(name: str, runs: Sequence[Run], calm_by_seed: Mapping[int, Run]) -> P
         marks=_marks_of_place(marks_by_seed),
         runs=tuple(runs),
         shown=runs[max(range(len(runs)), key=interest)],
-        result=result,
+        design_cell=cell,
     )
 
 
@@ -294,7 +293,7 @@ def _users(summary: Summary) -> UserTimeline:
     return summary.users or UserTimeline()
 
 
-def _marks(seed: Seed, calm: Run | None) -> set[Mark]:
+def _marks(run_cell: RunCell, calm: Run | None) -> set[Mark]:
     """What went wrong in one run, apart from its downtime.
 
     `seed.harms` are those that the faults added. The *usual* harms are those that also occur without faults:
@@ -302,11 +301,11 @@ def _marks(seed: Seed, calm: Run | None) -> set[Mark]:
     - `not_recovered` includes them only if there is no calm run, since the downtime then includes them too.
     - `stale_reads` and `slower` never do, since they mean staler or slower than without faults.
     """
-    plan, summary = seed.run
+    plan, summary = run_cell.run
     if summary.state != "complete":
         return {"unknown"}
     verdicts = {verdict.valid for verdict in summary.verdicts.values()}
-    with_usual = seed._replace(harms=seed.harms + seed.impact.usual_harms)
+    with_usual = run_cell._replace(harms=run_cell.harms + run_cell.impact.usual_harms)
     marks: set[Mark] = set()
     if any(not harm.lacking for harm in with_usual.of_kinds("lost")):
         marks.add("lost_writes")
@@ -314,16 +313,16 @@ def _marks(seed: Seed, calm: Run | None) -> set[Mark]:
         marks.add("failed_check")
     if not summary.ok:
         marks.add("not_ok")
-    request_harms = (seed if calm else with_usual).of_kinds("failed", "slow")
+    request_harms = (run_cell if calm else with_usual).of_kinds("failed", "slow")
     if any(harm.lasts_to_end and _is_downtime(harm) for harm in request_harms):
         marks.add("not_recovered")
     if "unknown" in verdicts or summary.too_small or summary.was_late:
         marks.add("unknown")
     if calm or plan.chaos:  # otherwise there is nothing that the run could be staler or slower than
-        if seed.of_kinds("stale"):
+        if run_cell.of_kinds("stale"):
             marks.add("stale_reads")
-        faults_ms = _faults_ms(seed.run)
-        if any((harm.length_ms or 0) > faults_ms / 2 for harm in seed.of_kinds("slow")):
+        faults_ms = _faults_ms(run_cell.run)
+        if any((harm.length_ms or 0) > faults_ms / 2 for harm in run_cell.of_kinds("slow")):
             marks.add("slower")
     return marks
 

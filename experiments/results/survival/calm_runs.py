@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.scenario import PLACE
-from splitbrain.experiments.results.harms.runs import against_calm, with_harms
+from splitbrain.experiments.results.harms.runs import Run, against_calm, with_harms
 from splitbrain.experiments.results.store import StoredRun, StoreError, Summary, open_run
 from splitbrain.experiments.results.store.index import entries
 
@@ -30,7 +30,7 @@ _Run = TypeVar("_Run", bound=_Summarised)
 
 def measured_together(runs: Sequence[_Run]) -> list[_Run]:
     """The runs of a group, each with its harms against its calm run. A command calls this once for all its tables."""
-    measured = against_calm((run.plan, run.summary) for run in runs if run.summary)
+    measured = against_calm(Run(run.plan, run.summary) for run in runs if run.summary)
     summaries = (summary for _, summary in measured)
     return [replace(run, summary=next(summaries)) if run.summary else run for run in runs]  # type: ignore[type-var]
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.results.harms.cells.design_cell import Result, before_faults, without_faults
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, before_faults, without_faults
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.survival.rows import FaultScenario, table_by_failure
 from splitbrain.experiments.results.survival.table import Scenario, Survival
@@ -16,7 +16,7 @@ def harm_table(table: Survival) -> HarmTable:
     return harms._replace(sampled=_sampled(table))
 
 
-def _usual_result(table: Survival, column: int) -> Result:
+def _usual_result(table: Survival, column: int) -> DesignCell:
     """A design without faults. One without a calm run is shown as it was before its first failure."""
     first_row = next(row for row in table.rows if row.cells[column].places)
     runs = first_row.cells[column].places[0].runs

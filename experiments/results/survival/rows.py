@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.commands import command_statements
-from splitbrain.experiments.results.harms.cells.design_cell import Result, at_the_start
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, at_the_start
 from splitbrain.experiments.results.harms.cells.statements import untested_statement
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import (
@@ -24,7 +24,7 @@ from splitbrain.experiments.results.harms.table.harm_table import (
     usual_cell,
 )
 
-Places: TypeAlias = Mapping[str, Result]  # of one design, by name; "" if the failure has no places
+Places: TypeAlias = Mapping[str, DesignCell]  # of one design, by name; "" if the failure has no places
 
 LEADER = "leader"
 
@@ -40,7 +40,11 @@ class FaultScenario(NamedTuple):
 
 
 def table_by_failure(
-    usual: Mapping[str, Result], failures: Sequence[FaultScenario], place_names: Mapping[str, str], *, has_calm: bool
+    usual: Mapping[str, DesignCell],
+    failures: Sequence[FaultScenario],
+    place_names: Mapping[str, str],
+    *,
+    has_calm: bool,
 ) -> HarmTable:
     """The table of designs under scenarios, in the file's order. Neighbours that read the same share their rows.
 
@@ -49,20 +53,20 @@ def table_by_failure(
         place_names: the short name of each place.
         has_calm: whether `usual` is from a scenario of its own, and so has checks.
     """
-    usual_results = list(usual.values())
-    rows_by_failure = [list(_rows(failure, usual_results, place_names)) for failure in failures]
+    usual_cells = list(usual.values())
+    rows_by_failure = [list(_rows(failure, usual_cells, place_names)) for failure in failures]
     all_runs: list[Run] = []
     worst_starts = []
-    for column, usual_result in enumerate(usual_results):
-        results = [usual_result]
+    for column, calm_cell in enumerate(usual_cells):
+        design_cells = [calm_cell]
         for failure in failures:
-            results += failure.places[column].values()
-        all_runs += [run for result in results for run in result.runs]
-        starts = [at_the_start(result.runs) for result in results]
+            design_cells += failure.places[column].values()
+        all_runs += [run for design_cell in design_cells for run in design_cell.runs]
+        starts = [at_the_start(design_cell.runs) for design_cell in design_cells]
         worst_starts.append(max(starts, key=lambda start: start.gravity))
     return HarmTable(
         designs=tuple(usual),
-        usual=HarmRow((CALM,), tuple(usual_cell(result, with_checks=has_calm) for result in usual_results)),
+        usual=HarmRow((CALM,), tuple(usual_cell(design_cell, with_checks=has_calm) for design_cell in usual_cells)),
         rows=tuple(_joined_rows(rows_by_failure)),
         start=start_row(worst_starts),
         loss_proof=loss_proof_of(all_runs),
@@ -87,16 +91,16 @@ def _statements(cells: Sequence[HarmCell]) -> object:
     return tuple(cell.statements for cell in cells)
 
 
-def _rows(failure: FaultScenario, usual: Sequence[Result], place_names: Mapping[str, str]) -> Iterator[HarmRow]:
+def _rows(failure: FaultScenario, usual: Sequence[DesignCell], place_names: Mapping[str, str]) -> Iterator[HarmRow]:
     """The rows of one failure: one for each set of places whose cells read the same."""
     shown_places = _shown_places(failure)
     cells_at: dict[str, tuple[HarmCell, ...]] = {}
     places_by_statements: dict[object, list[str]] = {}
     for place in shown_places:
         cells = []
-        for places, usual_result, why_not in zip(failure.places, usual, failure.why_not, strict=True):
-            result = _result_at(place, places, failure, shown_places)
-            cells.append(cell_of(result, usual_result, why_not=why_not))
+        for places, calm_cell, why_not in zip(failure.places, usual, failure.why_not, strict=True):
+            design_cell = _cell_at(place, places, failure, shown_places)
+            cells.append(cell_of(design_cell, calm_cell, why_not=why_not))
         cells_at[place] = tuple(cells)
         places_by_statements.setdefault(_statements(cells), []).append(place)
 
@@ -134,7 +138,7 @@ def _shown_places(failure: FaultScenario) -> list[str]:
     return named or kept
 
 
-def _result_at(name: str, places: Places, failure: FaultScenario, shown_places: Sequence[str]) -> Result | None:
+def _cell_at(name: str, places: Places, failure: FaultScenario, shown_places: Sequence[str]) -> DesignCell | None:
     """The result of the design with these `places` at one place; None if nothing can stand for that place.
 
     If the design lacks the place, the worst of its places stands in that the designs with the place don't have. So one
@@ -150,26 +154,26 @@ def _result_at(name: str, places: Places, failure: FaultScenario, shown_places: 
             if name in other_design:
                 already_compared.update(other_design)
         eligible = {"", *shown_places} - already_compared
-        stand_ins = [result for place, result in places.items() if place in eligible]
-    return max(stand_ins, key=lambda result: result.gravity, default=None)
+        stand_ins = [design_cell for place, design_cell in places.items() if place in eligible]
+    return max(stand_ins, key=lambda design_cell: design_cell.gravity, default=None)
 
 
-def _are_same(result: Result, other: Result) -> bool:
+def _are_same(design_cell: DesignCell, other: DesignCell) -> bool:
     """Whether two results have the same runs, or at least the same harms, exits and lost first files."""
-    if untested_statement(result) != untested_statement(other):
+    if untested_statement(design_cell) != untested_statement(other):
         return False
-    if command_statements(result) != command_statements(other):
+    if command_statements(design_cell) != command_statements(other):
         return False
-    if _digests(result) == _digests(other):
+    if _digests(design_cell) == _digests(other):
         return True
-    effects = _effects_by_run(result)
+    effects = _effects_by_run(design_cell)
     return any(effects) and effects == _effects_by_run(other)
 
 
-def _digests(result: Result) -> list[str]:
+def _digests(design_cell: DesignCell) -> list[str]:
     """What tells each run of a result from a different run: its digest, or its id if it has none."""
-    return [seed.summary.digest or seed.summary.run for seed in result.seeds]
+    return [run_cell.summary.digest or run_cell.summary.run for run_cell in design_cell.run_cells]
 
 
-def _effects_by_run(result: Result) -> list[tuple[object, ...]]:
-    return [(*seed.harms, *seed.exits, *seed.first_start_losses) for seed in result.seeds]
+def _effects_by_run(design_cell: DesignCell) -> list[tuple[object, ...]]:
+    return [(*run_cell.harms, *run_cell.exits, *run_cell.first_start_losses) for run_cell in design_cell.run_cells]

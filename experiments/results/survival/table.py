@@ -12,11 +12,11 @@ from typing import Any, Literal, NamedTuple, TypeAlias, get_args
 import msgspec
 
 from splitbrain.experiments.measure.over_seeds import OverSeeds
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.run_cell import identity
 from splitbrain.experiments.results.harms.measure.severity import GRAVE as GRAVE_KINDS
 from splitbrain.experiments.results.harms.measure.severity import total_severity, worst_first
-from splitbrain.experiments.results.overview.results import Run
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Harm, Impact, exits_by_key
 from splitbrain.experiments.results.store.summary import StepRecord
 
@@ -42,7 +42,7 @@ class Place(NamedTuple):
     marks: tuple[Mark, ...]
     runs: tuple[Run, ...]  # one for each seed
     shown: Run  # the one to open: it has the gravest mark, or else it is the typical one
-    result: Result  # what the scenario added
+    design_cell: DesignCell  # what the scenario added
 
     @property
     def median_ms(self) -> float:
@@ -51,7 +51,7 @@ class Place(NamedTuple):
     @property
     def gravity(self) -> tuple[float, ...]:
         """A key by which worse places sort later."""
-        return (*(mark in self.marks for mark in GRAVE), *self.result.gravity, self.median_ms)
+        return (*(mark in self.marks for mark in GRAVE), *self.design_cell.gravity, self.median_ms)
 
     def is_down_longer(self, other: "Place") -> bool:
         """Whether it has more downtime than another place, and more harm than chance explains."""
@@ -73,7 +73,7 @@ class Place(NamedTuple):
 
 
 def _request_harms_by_seed(place: Place) -> list[Sequence[Harm]]:
-    return [seed.of_kinds("failed", "slow") for seed in place.result.seeds]
+    return [run_cell.of_kinds("failed", "slow") for run_cell in place.design_cell.run_cells]
 
 
 class Outcome(NamedTuple):
@@ -83,8 +83,8 @@ class Outcome(NamedTuple):
     why_not: str = ""  # the reason why it lacks the scenario
 
     @property
-    def results_by_place(self) -> dict[str, Result]:
-        return {place.name: place.result for place in self.places}
+    def results_by_place(self) -> dict[str, DesignCell]:
+        return {place.name: place.design_cell for place in self.places}
 
     @property
     def places_in_all(self) -> int:
@@ -192,7 +192,7 @@ class Survival(NamedTuple):
 def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
     _, summary = gravest.shown
     impact = summary.impact or Impact()
-    exits = tuple(ended for place in cell.places for ended in place.result.exits)
+    exits = tuple(ended for place in cell.places for ended in place.design_cell.exits)
     record = {
         "downtime_ms": cell.downtime_ms,
         "place": cell.place,
@@ -235,7 +235,7 @@ def _harms(place: Place, all_places: Sequence[Place]) -> tuple[Harm, ...]:
     """The harms of a place's shown run, and the failed checks and losses that only other runs of `all_places` have."""
     _, summary = place.shown
     of_shown_run = (summary.impact or Impact()).harms
-    of_all_runs = [shown.example.harm for other in all_places for shown in other.result.shown]
+    of_all_runs = [topic_harms.example.harm for other in all_places for topic_harms in other.design_cell.topics]
     grave_harms: dict[object, Harm] = {}
     for harm in (*of_shown_run, *of_all_runs):
         if harm.kind in GRAVE_KINDS:

@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.runs import stored_evidence
@@ -53,16 +53,16 @@ class CellCharts:
 
     def chart(self, row: HarmRow, cell: HarmCell) -> Markup | None:
         """None if the row is about no time, or the cell has no run with requests, or shows nothing."""
-        if cell.result is None or cell.result.shows_nothing or all(row is not other for other in self._rows):
+        if cell.design_cell is None or cell.design_cell.shows_nothing or all(row is not other for other in self._rows):
             return None
-        seed, scale = cell.result.typical, _hull(filter(None, (self._scale, self._span(row))))
-        if not (scale and _folder(seed) in self._spans and (evidence := self._read(_folder(seed)))):
+        run_cell, scale = cell.design_cell.typical, _hull(filter(None, (self._scale, self._span(row))))
+        if not (scale and _folder(run_cell) in self._spans and (evidence := self._read(_folder(run_cell)))):
             return None
         steps = int(np.clip(evidence.rows.sizes.sum() // DUE_PER_STEP, FEWEST_STEPS, MOST_STEPS))
-        is_shown = self._time_of(row, seed, evidence, np.linspace(*scale, steps + 1, dtype=np.int64))
-        lanes = list(filter(None, _lanes(evidence, seed, scale, is_shown)))
-        faults = [fault for number in self._rows_of(row, seed) for fault in evidence.facts.turns.faults_of(number)]
-        marks = dict.fromkeys(_mark(span, scale) for span in drawn_spans(seed, faults))
+        is_shown = self._time_of(row, run_cell, evidence, np.linspace(*scale, steps + 1, dtype=np.int64))
+        lanes = list(filter(None, _lanes(evidence, run_cell, scale, is_shown)))
+        faults = [fault for number in self._rows_of(row, run_cell) for fault in evidence.facts.turns.faults_of(number)]
+        marks = dict.fromkeys(_mark(span, scale) for span in drawn_spans(run_cell, faults))
         self._layers.update(*lanes)
         self._has_faults |= bool(marks)
         return h(
@@ -76,32 +76,32 @@ class CellCharts:
     def _span(self, row: HarmRow) -> Span | None:
         return _hull(self._spans[folder] for folder in _folders(row) if folder in self._spans)
 
-    def _rows_of(self, row: HarmRow, seed: Seed) -> tuple[int, ...]:
+    def _rows_of(self, row: HarmRow, run_cell: RunCell) -> tuple[int, ...]:
         """The rows of a run's own table for which a failure stands."""
-        return seed.rows if any(row is failure for failure in self._table.rows) else ()
+        return run_cell.rows if any(row is failure for failure in self._table.rows) else ()
 
-    def _time_of(self, row: HarmRow, seed: Seed, evidence: Evidence, edges_ns: Column) -> NDArray[np.bool_]:
+    def _time_of(self, row: HarmRow, run_cell: RunCell, evidence: Evidence, edges_ns: Column) -> NDArray[np.bool_]:
         """Which steps of a chart belong to a row. Its harms can begin before its fault, with the open requests."""
         facts = evidence.facts
         if row is self._table.usual:
             is_in_row = edges_ns[1:] <= (edges_ns[-1] if facts.disturbed_ns is None else facts.disturbed_ns)
         elif facts.faults:
-            rows = self._rows_of(row, seed)
+            rows = self._rows_of(row, run_cell)
             is_in_row = np.array([facts.turns.at(end_ns - 1).row in rows for end_ns in edges_ns[1:].tolist()])
         else:
             is_in_row = np.full(len(edges_ns) - 1, any(row is failure for failure in self._table.rows))
-        harms = [harm for harm in (*seed.impact.start_harms, *seed.impact.harms) if harm.kind not in GRAVE]
-        in_cell = [harm for harm in harms if harm in seed.harms]
-        others = [harm for harm in harms if not seed.mentions(harm)]
+        harms = [harm for harm in (*run_cell.impact.start_harms, *run_cell.impact.harms) if harm.kind not in GRAVE]
+        in_cell = [harm for harm in harms if harm in run_cell.harms]
+        others = [harm for harm in harms if not run_cell.mentions(harm)]
         return np.asarray(is_in_row & ~_during(others, evidence, edges_ns) | _during(in_cell, evidence, edges_ns))
 
 
-def _folder(seed: Seed) -> Path:
-    return Path(seed.run[1].dir)
+def _folder(run_cell: RunCell) -> Path:
+    return Path(run_cell.run[1].dir)
 
 
 def _folders(row: HarmRow) -> list[Path]:
-    return [_folder(cell.result.typical) for cell in row.cells if cell.result]
+    return [_folder(cell.design_cell.typical) for cell in row.cells if cell.design_cell]
 
 
 def _hull(spans: Iterable[Span]) -> Span | None:
@@ -122,12 +122,12 @@ def _during(harms: Iterable[Harm], evidence: Evidence, edges_ns: Column) -> NDAr
     return is_during
 
 
-def _lanes(evidence: Evidence, seed: Seed, scale: Span, is_shown: NDArray[np.bool_]) -> Iterator[Areas]:
+def _lanes(evidence: Evidence, run_cell: RunCell, scale: Span, is_shown: NDArray[np.bool_]) -> Iterator[Areas]:
     """Open and closed loops are drawn apart, since their shares are of different wholes."""
-    facts, series = evidence.facts, series_in(evidence, seed.impact, len(is_shown), scale)
+    facts, series = evidence.facts, series_in(evidence, run_cell.impact, len(is_shown), scale)
     for is_closed in (False, True):
         if groups := [group for users in facts.workloads() if facts.is_closed(users) == is_closed for group in users]:
-            shares = shares_of(series, seed.impact, groups)
+            shares = shares_of(series, run_cell.impact, groups)
             yield areas_of(shares._replace(has_requests=shares.has_requests & is_shown))
 
 

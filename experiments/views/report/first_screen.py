@@ -35,7 +35,9 @@ def overview_of(columns: Sequence[Runs], *, is_group_ok: bool = True) -> Overvie
 
 
 def _judged(columns: Sequence[Runs]) -> dict[str, list[Run]]:
-    return {name: [(run.plan, run.summary) for run in map(with_users, runs) if run.summary] for name, runs in columns}
+    return {
+        name: [Run(run.plan, run.summary) for run in map(with_users, runs) if run.summary] for name, runs in columns
+    }
 
 
 def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Child:

@@ -49,7 +49,7 @@ def numbers(tables: Sequence[tuple[str, HarmTable]]) -> Child:
     """Only the rows of numbers of some `shown_tables`, for a page that has their cells elsewhere."""
     elements = []
     for title, table in tables:
-        rows = table.more if table.usual.cells[0].result else table.all_rows
+        rows = table.more if table.usual.cells[0].design_cell else table.all_rows
         if rows:
             body: list[list[Child]] = [[row.title, *(cell.text for cell in row.cells)] for row in rows]
             elements.append(h("div", words.table([title, *table.designs], body), cls="results numbers"))
@@ -58,11 +58,11 @@ def numbers(tables: Sequence[tuple[str, HarmTable]]) -> Child:
 
 def _head(design: str, usual: HarmCell) -> Child:
     """A design's name, the place of its leader, and the latency against which its answers count as slow."""
-    if usual.result is None:
+    if usual.design_cell is None:
         return design
-    runs = [seed.run for seed in usual.result.seeds]
+    runs = [run_cell.run for run_cell in usual.design_cell.run_cells]
     leaders = first_leaders(runs) if any(summary.first_leader for _, summary in runs) else ""
-    waits_ms = [wait_ms for seed in usual.result.seeds for _, wait_ms in seed.impact.usual_waits_ms]
+    waits_ms = [wait_ms for run_cell in usual.design_cell.run_cells for _, wait_ms in run_cell.impact.usual_waits_ms]
     latency = f"usual latency {range_text(waits_ms)}" if waits_ms else ""
     facts = ", ".join(filter(None, (leaders and f"leader in {leaders}", latency)))
     return design, (" ", h("small", facts)) if facts else None

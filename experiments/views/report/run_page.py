@@ -10,6 +10,7 @@ from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.caveats import of_latencies
 from splitbrain.experiments.results.overview.formatting import format_metric
 from splitbrain.experiments.results.overview.readings import summary_text
@@ -90,7 +91,7 @@ def run_page(source: Source, commands: Commands, *, most_messages: int | None = 
     strips, strip_data = scene({stored.plan.variant or stored.plan.experiment: [scene_of(source)]})
     together = group_outcome([stored], ())
     results = first_screen.overview_of([_column(stored)])
-    harms = harm_list((stored.plan, stored.summary)) if stored.summary else None
+    harms = harm_list(Run(stored.plan, stored.summary)) if stored.summary else None
     sections = [
         Section("strips", "What happened", strips),
         *([Section("harms", "Harms", h("div", h("h2", "All harms"), harms))] if harms else []),

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.define.scenario import title_at
-from splitbrain.experiments.results.harms.cells.design_cell import Result, without_faults
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, without_faults
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import CALM, HarmCell
 from splitbrain.experiments.results.store import StoredRun, StoreError
@@ -31,36 +31,36 @@ class Panel(NamedTuple):
 
     design: str
     title: str  # of the scenario and the place
-    result: Result
-    beside: Sequence[Result]  # those whose strips it shows: its own, and in a comparison the other sides'
+    design_cell: DesignCell
+    beside: Sequence[DesignCell]  # those whose strips it shows: its own, and in a comparison the other sides'
 
 
-def opened_run(result: Result) -> Run:
+def opened_run(design_cell: DesignCell) -> Run:
     """The run of which a cell says its first harm."""
-    return (result.shown[0].example.seed if result.shown else result.typical).run
+    return (design_cell.topics[0].example.run_cell if design_cell.topics else design_cell.typical).run
 
 
-def anchor_of(result: Result) -> str:
+def anchor_of(design_cell: DesignCell) -> str:
     """The id of the panel of these runs."""
-    return f"cell-{min(seed.run[1].run for seed in result.seeds)}"
+    return f"cell-{min(run_cell.run[1].run for run_cell in design_cell.run_cells)}"
 
 
 def panels_of(survival: Survival, of_design: str, *, is_comparison: bool) -> Iterator[Panel]:
     """Those of a table. `of_design` is empty unless the page has a table for each design."""
     for scenario in survival.rows:
         is_calm = scenario is survival.calm
-        for title, results in _places(scenario, is_calm=is_calm):
-            for design, result in zip(survival.designs, results, strict=True):
-                if result:
-                    beside = list(filter(None, results)) if is_comparison else [result]
+        for title, design_cells in _places(scenario, is_calm=is_calm):
+            for design, design_cell in zip(survival.designs, design_cells, strict=True):
+                if design_cell:
+                    beside = list(filter(None, design_cells)) if is_comparison else [design_cell]
                     name = f"{of_design}, {design}" if of_design else design
-                    yield Panel(name, CALM if is_calm else title, result, beside)
+                    yield Panel(name, CALM if is_calm else title, design_cell, beside)
 
 
-def _places(scenario: Scenario, *, is_calm: bool) -> Iterator[tuple[str, list[Result | None]]]:
+def _places(scenario: Scenario, *, is_calm: bool) -> Iterator[tuple[str, list[DesignCell | None]]]:
     """The title of each place, and each design's result there."""
     columns = [
-        {one.name: without_faults(one.runs) if is_calm else one.result for one in cell.places}
+        {one.name: without_faults(one.runs) if is_calm else one.design_cell for one in cell.places}
         for cell in scenario.cells
     ]
     for name in dict.fromkeys(name for column in columns for name in column):
@@ -69,7 +69,9 @@ def _places(scenario: Scenario, *, is_calm: bool) -> Iterator[tuple[str, list[Re
 
 def opener(survival: Survival) -> Callable[[HarmCell], str | None]:
     """Gives the anchor of a cell. Without a calm scenario, the first row has no runs of its own."""
-    return lambda cell: anchor_of(cell.result) if cell.result and (survival.calm or not cell.result.is_usual) else None
+    return lambda cell: (
+        anchor_of(cell.design_cell) if cell.design_cell and (survival.calm or not cell.design_cell.is_usual) else None
+    )
 
 
 def read_scenes(
@@ -77,8 +79,8 @@ def read_scenes(
 ) -> tuple[Markup, dict[str, Any]]:
     """The frame for a panel's strips, and their data by the id of the run. Raises DamagedRun."""
     names, read = {}, {}
-    for panel in sorted(panels, key=lambda one: one.result.gravity, reverse=True)[:MOST_SCENES]:
-        summary = opened_run(panel.result)[1]  # unlike the stored one, it is measured against the calm run
+    for panel in sorted(panels, key=lambda one: one.design_cell.gravity, reverse=True)[:MOST_SCENES]:
+        summary = opened_run(panel.design_cell)[1]  # unlike the stored one, it is measured against the calm run
         run, pools = summary.run, summary.users.pools if summary.users else ()
         try:
             strips = strips_of(replace(by_id[run], summary=summary), (pool.groups for pool in pools))
@@ -94,10 +96,14 @@ def read_scenes(
 
 def drawn(panel: Panel, by_id: Mapping[str, StoredRun], pages: Mapping[str, str], scenes: Mapping[str, Any]) -> Markup:
     """The harms of a panel's run, what its fault made fail in any seed, and commands. The script adds its strips."""
-    plan, summary = opened_run(panel.result)
-    ids = [seed.run[1].run for seed in panel.result.seeds]
-    failed = [by_id[seed.run[1].run] for seed in panel.result.seeds if seed.of_kinds("check") or not seed.run[1].ok]
-    opened = [opened_run(result)[1].run for result in panel.beside]
+    plan, summary = opened_run(panel.design_cell)
+    ids = [run_cell.run[1].run for run_cell in panel.design_cell.run_cells]
+    failed = [
+        by_id[run_cell.run[1].run]
+        for run_cell in panel.design_cell.run_cells
+        if run_cell.of_kinds("check") or not run_cell.run[1].ok
+    ]
+    opened = [opened_run(design_cell)[1].run for design_cell in panel.beside]
     folder = near(by_id[summary.run].path)
     commands = {
         f"The whole page of run {summary.run}": shlex.join(["splitbrain", "report", folder, "--open"]),
@@ -107,12 +113,12 @@ def drawn(panel: Panel, by_id: Mapping[str, StoredRun], pages: Mapping[str, str]
     lacking = f"Strips are missing: a recording can't be read, or the page is at its limit of {MOST_SCENES} runs."
     return h(
         "div",
-        h("div", h("h2", title), harm_list((plan, summary), with_usual=panel.result.is_usual)),
+        h("div", h("h2", title), harm_list(Run(plan, summary), with_usual=panel.design_cell.is_usual)),
         None if all(run in scenes for run in opened) else h("p", lacking, cls="note caveat"),
         first_screen.failures([Runs(panel.design, failed)], pages, is_whole_page=False),
         h("p", "Runs: ", [(side_sections.run_link(run, pages), " ") for run in ids], cls="note"),
         verdicts.command_list(commands),
-        id=anchor_of(panel.result),
+        id=anchor_of(panel.design_cell),
         cls="cell",
         data_runs=" ".join(opened),
     )

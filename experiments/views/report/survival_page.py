@@ -146,7 +146,7 @@ def _tables(runs: Sequence[StoredRun], comparison: Comparison | None) -> dict[st
 
 
 def _complete(runs: Sequence[StoredRun]) -> list[Run]:
-    return [(run.plan, run.summary) for run in runs if run.summary and run.state == "complete"]
+    return [Run(run.plan, run.summary) for run in runs if run.summary and run.state == "complete"]
 
 
 def _columns(design: str, table: Survival, by_id: Mapping[str, StoredRun]) -> Iterator[Runs]:
@@ -167,8 +167,8 @@ def _first_anchor(tables: Sequence[HarmTable]) -> str | None:
     """That of the worst cell, among the rows whose columns read differently if there are any."""
     rows = [row for table in tables for row in table.rows]
     differing = [row for row in rows if len({cell.text for cell in row.cells}) > 1]
-    results = [cell.result for row in differing or rows for cell in row.cells if cell.result]
-    return survival_cells.anchor_of(max(results, key=lambda one: one.gravity)) if results else None
+    design_cells = [cell.design_cell for row in differing or rows for cell in row.cells if cell.design_cell]
+    return survival_cells.anchor_of(max(design_cells, key=lambda one: one.gravity)) if design_cells else None
 
 
 def _left_out(tables: Sequence[Survival]) -> list[str]:

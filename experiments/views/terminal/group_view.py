@@ -14,6 +14,7 @@ from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.measure.over_seeds import statistic_name
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, broken_lines, untested_in
 from splitbrain.experiments.results.overview.caveats import of_missing_values
@@ -124,7 +125,7 @@ def group_view(
     """Print the harms, a row for each run, the variants side by side and as curves, and what was expected of them."""
     print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
     columns = side_by_side(done)
-    variants = {name: [(run.plan, run.summary) for run in runs] for name, runs in columns.items()}
+    variants = {name: [Run(run.plan, run.summary) for run in runs] for name, runs in columns.items()}
     print_strips(out, variants)
     print_harms(out, variants, ending_of(done, metrics))
     print_metrics_heading(out)

@@ -22,6 +22,7 @@ from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, stalen
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.measure.recording.fault_details import plain_detail
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.judge import Judged
@@ -93,8 +94,8 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
     out.print(_headline(plan, summary), soft_wrap=True)
     print_what_ran(out, [(plan, summary)])
     out.print()
-    print_strips(out, {"": [(plan, summary)]})
-    print_harms(out, {"": [(plan, summary)]})
+    print_strips(out, {"": [Run(plan, summary)]})
+    print_harms(out, {"": [Run(plan, summary)]})
     print_metrics_heading(out)
     ran_out = clients_ran_out(summary.metrics)
     if summary.metrics:
@@ -324,7 +325,7 @@ def _headline(plan: Plan, summary: Summary) -> Text:
     line = Text(plan.title, style="bold")
     line.append(f"  run {summary.run} on {plan.fabric}, seed {plan.seed}, {seconds(plan.duration_ns)}  ", style="none")
     line.append_text(ended(summary))
-    return line.append(untested_count(table_by_fault({"": [(plan, summary)]})), YELLOW)
+    return line.append(untested_count(table_by_fault({"": [Run(plan, summary)]})), YELLOW)
 
 
 def _statistics_line(summary: Summary) -> str:

@@ -11,6 +11,7 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import untested_count
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.fitting import COLUMNS, LINES, Lines, height, print_lines
@@ -62,7 +63,7 @@ def print_screen(
         is_whole: take the first form, however long it is.
     """
     by_variant, width = side_by_side(done), out.width if is_whole else width_of(out)
-    variants = {name: [(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
+    variants = {name: [Run(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
     results, harms = overview(variants, total=total, is_group_ok=together.is_met), HarmsView.of(variants, width)
     ending = ending_of(done, metrics)
     is_few = len(variants) <= MOST_SIDE_BY_SIDE

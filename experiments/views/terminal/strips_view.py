@@ -7,9 +7,9 @@ from rich.cells import cell_len
 from rich.console import Console
 from rich.text import Text
 
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.marks import coloured, legend_lines
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
-from splitbrain.experiments.results.overview.results import Run
 from splitbrain.experiments.results.overview.strips import TWO_LEADERS, Strip, strips_of
 from splitbrain.experiments.results.store.timeline import STEPS
 

@@ -10,6 +10,7 @@ from splitbrain.experiments.define.plan.repeatable import why_no_changes
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.results.harms.cells.words import some
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable, untested_count
 from splitbrain.experiments.results.harms.table.layout import table_lines, wrapped
 from splitbrain.experiments.results.harms.table.lines import fitted_lines
@@ -55,7 +56,7 @@ def print_survival(
         more: a command's own lines.
         metrics: the only ones by which the designs are compared.
     """
-    if (table := shown_survival([(run.plan, run.summary) for run in done])) is None:
+    if (table := shown_survival([Run(run.plan, run.summary) for run in done])) is None:
         return False
     width, harms = _width(out), harm_table(table)
     plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
@@ -180,9 +181,11 @@ def _passed(table: Survival, together: GroupJudgement) -> Iterator[str]:
 
 def _commands(table: Survival, group: str, width: int, *, is_full: bool) -> Iterator[str]:
     """They explain or open a cell that is not ok, or else the one to which its failure added most."""
-    design, selector, place = max(_places(table), key=lambda one: ("not_ok" in one[2].marks, one[2].result.gravity))
+    design, selector, place = max(
+        _places(table), key=lambda one: ("not_ok" in one[2].marks, one[2].design_cell.gravity)
+    )
     variant = f" --variant {shlex.quote(design)}" * (len(table.designs) > 1)
-    can_try = place.result.shown and not why_no_changes(place.shown[0])
+    can_try = place.design_cell.topics and not why_no_changes(place.shown[0])
     command = "why:    splitbrain why" if can_try else "cell:   splitbrain show"
     yield f"{command} {group}{variant} --scenario {shlex.quote(selector.partition('@')[0])}"
     yield from [f"page:   splitbrain report {group} --open"] if is_full else more_and_page(group, width)

@@ -14,6 +14,7 @@ from splitbrain.experiments.compare.designs.values import outage_value
 from splitbrain.experiments.compare.designs.whole_runs import whole_runs
 from splitbrain.experiments.compare.output.tables import _row_of_metric
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end, periods_of, whole
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.results.store.summary import Effects, StepRecord
 
@@ -45,7 +46,7 @@ def row(letter, design):
     by_failure = design if isinstance(design, dict) else {"kill": design}
     cases = []
     for failure, stored_runs in by_failure.items():
-        runs = [(made.plan, made.summary) for made in stored_runs]
+        runs = [Run(made.plan, made.summary) for made in stored_runs]
         cells = [*periods_of(runs), at_the_end(runs)]
         cases.append(Case(failure, failure == "calm", runs, cells, is_by_step=len(by_failure) == 1))
     all_runs = [made for stored_runs in by_failure.values() for made in stored_runs]
@@ -206,9 +207,9 @@ def test_a_design_that_answers_fewer_has_no_best_latency_and_lets_no_slower_one_
 
 
 def test_an_outage_after_a_change_of_load_counts_in_the_run_without_faults():
-    runs = [(made.plan, made.summary) for made in down(8)]
+    runs = [Run(made.plan, made.summary) for made in down(8)]
     assert (
-        outage_value(_case_of_failure([(replace(plan, variant="calm"), summary) for plan, summary in runs])).text
+        outage_value(_case_of_failure([Run(replace(plan, variant="calm"), summary) for plan, summary in runs])).text
         == "8 s"
     )
 

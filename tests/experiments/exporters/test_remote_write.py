@@ -9,6 +9,7 @@ from support.command import splitbrain, write
 from support.outside.real_prometheus import Prometheus, prometheus
 
 from splitbrain.experiments.cli.prometheus import series
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.meters.meters import Metric
 from splitbrain.experiments.results.overview.results import overview
 from splitbrain.experiments.results.store import StoredRun, find_runs
@@ -85,7 +86,7 @@ def test_results_are_those_of_the_summary(server: Prometheus, sent: Sent, runs: 
     for run in runs:
         summary, name = run.summary, run.origin.run
         metrics = last(server, sent, "splitbrain_run_metric", name, "name")
-        shown = [row.name for row in overview({"only": [(run.plan, summary)]}).metrics]
+        shown = [row.name for row in overview({"only": [Run(run.plan, summary)]}).metrics]
         assert "latency_p99_ms[op=read]" in shown
         shown = [key.replace("wait_p", "latency_p") for key in shown]  # a wait is no metric, so its latency is sent
         assert all(metrics[f"name={key}"] == summary.metrics[key] for key in (*shown, "operations"))

@@ -202,7 +202,7 @@ def test_zero_is_only_for_a_harm_that_there_is_none_of():
 
 
 def replace_seed(of_design, **fields):
-    return type(of_design)((of_design.seeds[0]._replace(**fields),))
+    return type(of_design)((of_design.run_cells[0]._replace(**fields),))
 
 
 def test_a_design_without_answers_has_no_slowest_one():

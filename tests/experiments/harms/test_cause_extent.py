@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import harm, run
 
-from splitbrain.experiments.results.harms.cells.design_cell import Result, in_row, whole
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, in_row, whole
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.store.harms import Cause, Outage
 
@@ -70,5 +70,5 @@ def test_a_cause_that_few_runs_have_says_so():
 
 @pytest.mark.parametrize(("begin_s", "causes"), [(12, ["no leader with a quorum"]), (16, [])])
 def test_the_outage_of_another_row_is_a_cause_only_if_it_covers_half_of_the_harm(begin_s, causes):
-    result = Result((in_row(run(failures(NO_LEADER, row=1), replace(no_leader(begin_s, 20), row=2)), 1),))
+    result = DesignCell((in_row(run(failures(NO_LEADER, row=1), replace(no_leader(begin_s, 20), row=2)), 1),))
     assert [statement.text for statement in statements_of(result)] == [FAILURES, *causes]

@@ -4,8 +4,9 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import EVERYONE, failover, grave, harm, run, users
 
-from splitbrain.experiments.results.harms.cells.design_cell import Result, before_faults, in_row, whole
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, before_faults, in_row, whole
 from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import usual_cell
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.harms import DELIVERY, Exit, Ongoing, Reply
@@ -162,7 +163,7 @@ def test_a_rare_harm_does_not_take_the_caption_of_a_common_one():
 def test_a_harm_that_goes_on():
     fields = {"row": 2, "from_rows": (1,), "topic": "outage", "users": EVERYONE, "is_milder": False}
     runs = [run(ongoing=(Ongoing(**fields, length_ms=1_000 * size, prolonged_ms=100 * size),)) for size in SIZES]
-    earlier, later = (Result(tuple(in_row(made, row) for made in runs)) for row in (1, 2))
+    earlier, later = (DesignCell(tuple(in_row(made, row) for made in runs)) for row in (1, 2))
     assert texts(earlier) == ["0.5 s of the outage under later faults only"]
     assert texts(later) == ["earlier outage goes on for 5 s, 0.5 s of it with the earlier fault healed"]
 
@@ -194,6 +195,6 @@ def test_beside_lost_records_a_design_says_if_it_did_not_count_them():
     plan, summary = run()
     plan.record = "history"
     table = table_by_fault(
-        {"lossy": [run(grave("lost", item="record", count=4))], "safe": [run()], "blind": [(plan, summary)]}
+        {"lossy": [run(grave("lost", item="record", count=4))], "safe": [run()], "blind": [Run(plan, summary)]}
     )
     assert ["lost records not counted" in cell.text for cell in table.checks.cells] == [False, False, True]

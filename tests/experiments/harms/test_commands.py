@@ -11,9 +11,10 @@ from splitbrain.experiments.measure.recording import FaultRecord, Observed, Reco
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns, command_outcomes
 from splitbrain.experiments.results.harms.blocks.builder import block_of
 from splitbrain.experiments.results.harms.cells.commands import command_statements
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
@@ -124,13 +125,13 @@ REFUSED = command("refused", reason="no")
     ],
 )
 def test_a_cell_states_each_outcome_once_and_says_whose_it_is(runs, text):
-    result = Result(tuple(Seed((None, summary_of(commands)), harms=(), rows=(1,)) for commands in runs))
+    result = DesignCell(tuple(RunCell(Run(None, summary_of(commands)), harms=(), rows=(1,)) for commands in runs))
     assert "; ".join(statement.text for statement in command_statements(result)) == text
 
 
 def test_a_cell_that_covers_other_steps_too_names_the_command():
     summary = summary_of([REFUSED], beside=[InjectedStep("1", "kill")])
-    (statement,) = command_statements(Result((Seed((None, summary), harms=(), rows=(1,)),)))
+    (statement,) = command_statements(DesignCell((RunCell(Run(None, summary), harms=(), rows=(1,)),)))
     assert statement.text == "refused: no (repair at n1)"
 
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.evidence.classes import classify
 from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestRows
 from splitbrain.experiments.results.harms.impact import calm_of, impact_of
-from splitbrain.experiments.results.harms.runs import with_harms
+from splitbrain.experiments.results.harms.runs import Run, with_harms
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
@@ -229,7 +229,7 @@ def cells_by_step(waits_s, errors, *faults):
     steps = tuple(fault._replace(step=f"step{fault.occurrence}") for fault in run.facts.faults)
     plan, summary = made_harms.run()
     summary = replace(summary, impact=impact_of(with_facts(run, faults=steps)))
-    return [row.cells[0].text for row in table_by_fault({"": [(plan, summary)]}).rows]
+    return [row.cells[0].text for row in table_by_fault({"": [Run(plan, summary)]}).rows]
 
 
 def test_an_outage_stands_whole_in_the_row_in_which_it_began():

@@ -3,9 +3,9 @@
 import pytest
 from support.stores.made_harms import grave, run
 
-from splitbrain.experiments.results.harms.blocks.cell import Cell
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
 from splitbrain.experiments.results.harms.blocks.cluster import lost_later_groups
-from splitbrain.experiments.results.harms.cells.design_cell import Result, in_row
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, in_row
 from splitbrain.experiments.results.harms.cells.grave_phrases import lost_later_text
 from splitbrain.experiments.results.store.harms import NO_ROW, RowCount
 
@@ -17,7 +17,7 @@ def losing(count, counts_by_row, **more):
 
 
 def under_row(row, *runs):
-    return Result(tuple(in_row(one, row) for one in runs))
+    return DesignCell(tuple(in_row(one, row) for one in runs))
 
 
 def texts(result):
@@ -46,6 +46,6 @@ def test_a_block_has_the_median_of_the_runs_that_lose_and_a_zero_only_if_that_is
         [losing(4, {})],
         [run(checks_losses=False)],
     ]
-    (group,) = lost_later_groups([Cell(under_row(1, *runs)) for runs in designs])
+    (group,) = lost_later_groups([BlockCell(under_row(1, *runs)) for runs in designs])
     (column,) = group.columns
     assert [entry.text for entry in column.entries] == ["4 in 3/4 runs", "0", "unknown", "not checked"]

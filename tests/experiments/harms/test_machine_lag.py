@@ -10,6 +10,7 @@ from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
 from splitbrain.experiments.results.harms.evidence.gather import RequestRows
 from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.lag import WAKE_UPS, lag_of
 
@@ -18,12 +19,12 @@ PATIENT = {"register": {"rate": "100/s", "timeout": "2s"}}
 
 
 def cells(run):
-    table = table_by_fault({"": [(run.plan, run.summary)]})
+    table = table_by_fault({"": [Run(run.plan, run.summary)]})
     return {row.title: row.cells[0].text for row in table.all_rows}
 
 
 def lag_line(run):
-    return table_by_fault({"": [(run.plan, run.summary)]}).lag_sentences
+    return table_by_fault({"": [Run(run.plan, run.summary)]}).lag_sentences
 
 
 def harms(run):

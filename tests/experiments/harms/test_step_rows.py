@@ -4,6 +4,7 @@ import pytest
 
 import splitbrain
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 
 FILE = {"name": "steps", "system": "dynamo", "cluster": {"nodes": 5}, "workload": {"register": {"rate": "10/s"}}}
@@ -19,7 +20,7 @@ def rows_of(tmp_path):
         designs = {}
         for index, chaos in enumerate(schedules):
             runs = splitbrain.run(FILE | {"duration": "6s", "chaos": chaos} | settings, store=tmp_path, jobs=1).runs
-            designs[str(index)] = [(run.stored.plan, run.stored.summary) for run in runs]
+            designs[str(index)] = [Run(run.stored.plan, run.stored.summary) for run in runs]
         return table_by_fault(designs).rows
 
     return rows
@@ -62,7 +63,10 @@ def test_a_name_does_not_replace_what_a_step_did(rows_of):
 
 def test_a_side_that_lacks_a_step_is_matched_by_the_others(rows_of):
     rows = rows_of([step("kill", "n1", 2), step("kill", "n2", 4)], [step("kill", "n2", 4)])
-    assert [(row.title, row.cells[1].result.lacks_step) for row in rows] == [("n1 killed", True), ("n2 killed", False)]
+    assert [(row.title, row.cells[1].design_cell.lacks_step) for row in rows] == [
+        ("n1 killed", True),
+        ("n2 killed", False),
+    ]
 
 
 def test_different_faults_at_one_time_stand_side_by_side(rows_of):
@@ -76,7 +80,7 @@ def test_a_closed_loop_has_its_outage_and_all_its_lost_throughput(rows_of):
     workload = {"register": {"clients": 3, "timeout": "4s", "routing": {"choose": "session"}}}
     chaos = [{"together": [{"pause": "n1", "for": "4s"}, {"pause": "n2", "for": "1500ms"}], "at": "2s"}]
     (row,) = rows_of(chaos, cluster=cluster, workload=workload, duration="9s", max_affected="all")
-    result = row.cells[0].result
+    result = row.cells[0].design_cell
     assert result.on("outage").harm.length_ms == pytest.approx(1_500, abs=200)
     assert result.on("slow").harm.length_ms == pytest.approx(4_000, abs=200)
 
@@ -99,14 +103,14 @@ def test_repeating_steps_that_sometimes_coincide_have_one_row(rows_of):
 def test_the_later_rounds_of_a_restart_loop_stay_in_its_row(rows_of):
     loop = step("restart_loop", {"nodes": "all", "down": "1s", "up": "2s"}, 2, "9s")
     _, later = rows_of([loop, step("clock_jump", {"nodes": "n1", "by": "1us"}, 4)], duration="12s", max_affected="all")
-    assert not later.cells[0].result.shown
+    assert not later.cells[0].design_cell.topics
     assert "earlier outage goes on" in later.cells[0].text
 
 
 def test_the_time_without_answers_of_a_run_does_not_depend_on_how_its_steps_are_written(rows_of):
     apart = [step("pause", "all", at_s, "1s") for at_s in (2, 4)]
     first, _ = rows_of(apart, [{"every": "2s", "for": "1s", "pause": "all"}], max_affected="all")
-    lengths_ms = [longest_outage_of_run(cell.result.typical.run).length_ms for cell in first.cells]
+    lengths_ms = [longest_outage_of_run(cell.design_cell.typical.run).length_ms for cell in first.cells]
     assert lengths_ms[0] == lengths_ms[1] == pytest.approx(2_000, rel=0.2)
 
 
@@ -117,7 +121,7 @@ def test_a_time_without_requests_does_not_join_two_outages(rows_of):
         {"phases": phases, "timeout": "300ms"},
     )
     first, *_ = rows_of(chaos, workload={"register": workload}, duration="12s", max_affected="all")
-    assert first.cells[0].result.on("outage").harm.length_ms < 2_000
+    assert first.cells[0].design_cell.on("outage").harm.length_ms < 2_000
 
 
 def test_a_step_that_no_request_met_is_not_called_harmless(rows_of):
@@ -136,5 +140,5 @@ def test_a_harm_that_follows_one_heal_and_ends_with_another_belongs_to_the_fault
     keys = {"cluster": {"nodes": 6}, "system": {"dynamo": {"like": "cassandra"}}, "workload": workload}
     keys |= {"duration": "14s", "warm_up": "2s", "max_affected": "all"}
     wipe, pause = step("wipe", "n2", 4, "4s"), step("pause", "n5", 7, "3s")
-    assert [row.cells[0].result.on("slow") is None for row in rows_of([wipe], **keys)] == [True]
-    assert [row.cells[0].result.on("slow") is None for row in rows_of([wipe, pause], **keys)] == [True, False]
+    assert [row.cells[0].design_cell.on("slow") is None for row in rows_of([wipe], **keys)] == [True]
+    assert [row.cells[0].design_cell.on("slow") is None for row in rows_of([wipe, pause], **keys)] == [True, False]

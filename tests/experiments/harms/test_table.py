@@ -10,6 +10,7 @@ from support.stores.made_harms import REGIONS, failover, grave, harm, result, ru
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.cells.phrases import failed_text
 from splitbrain.experiments.results.harms.cells.statements import statements_of
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.layout import table_lines
 from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.store.harms import DELIVERY, AsUsual, StepRow
@@ -89,7 +90,7 @@ def test_a_stall_is_an_outage_beside_any_other_harm():
 def test_throughout_is_not_said_of_one_fault_among_several(steps, when):
     plan, summary = run(harm(is_throughout=True))
     summary = replace(summary, impact=replace(summary.impact, rows=(StepRow(steps=(), begin_ms=0),) * steps))
-    assert statements_of(whole([(plan, summary)]))[0].text == f"all fail {when} (120 failed)"
+    assert statements_of(whole([Run(plan, summary)]))[0].text == f"all fail {when} (120 failed)"
 
 
 def test_a_table_with_a_loss_does_not_say_that_none_was_checked():
@@ -190,7 +191,7 @@ def test_stalls_of_two_regions_join_an_outage_of_both():
 def test_the_typical_outage_has_the_median_length_whatever_share_timed_out():
     shares = {3.0: 0.6, 3.1: 0.8, 3.2: 0.7}
     seeds = whole([run(harm(seconds=s, share=share, is_total=True, waited=20)) for s, share in shares.items()])
-    assert seeds.shown[0].harm.length_ms == 3_100
+    assert seeds.topics[0].harm.length_ms == 3_100
 
 
 def test_a_long_table_names_a_harmless_place_once():

@@ -19,7 +19,7 @@ from splitbrain.experiments.define.spec.points import COMMON
 from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.define.spec.scenarios.times import delay_ns
 from splitbrain.experiments.define.spec.scenarios.waits import settings_in_use
-from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.runs import Run, against_calm
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.run.in_memory import InMemoryRun
 
@@ -117,7 +117,7 @@ def test_the_calm_run_over_tcp_measures_its_row_and_is_no_cell(tmp_path):
     splitbrain.run(file | {"defaults": 4}, store=tmp_path)
     group = splitbrain.run(file, store=tmp_path)
     assert [cell["scenario"] for cell in group.scenarios()] == ["no-fault", "packet-loss"]
-    calm, loss, baseline = ((run.stored.plan, run.stored.summary) for run in group.runs)
+    calm, loss, baseline = (Run(run.stored.plan, run.stored.summary) for run in group.runs)
     loss = loss[0], open_run(group.runs[1].stored.path).summary
     assert [against_calm([loss, one])[0][1].impact.is_against_calm for one in (calm, baseline)] == [False, True]
     said = command("compare", "@last-group~1", "@last-group", "--fail-on", "worse", "--store", tmp_path)

@@ -9,6 +9,7 @@ from splitbrain import run
 from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.scenarios.rows import rows_of
 from splitbrain.experiments.results.harms.measure.severity import GRAVE, total_severity
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.survival.builder import survival_of
 
 CALM = "no-fault"
@@ -55,9 +56,9 @@ def results_of(pair, store, seed=1):
     path, chosen = Path(__file__).with_name("pairs") / f"{pair.file}.yaml", (CALM, pair.scenario)
     sets = {"scenarios": "{extends: thorough, longest_wait: 1s}"}
     runs = run(path, sets=sets, variant=(pair.bad, pair.good), scenario=chosen, seed=seed, store=store, jobs=1).runs
-    table = survival_of((one.stored.plan, one.stored.summary) for one in runs)
+    table = survival_of(Run(one.stored.plan, one.stored.summary) for one in runs)
     (row,) = table.failures
-    return [row.cells[table.designs.index(design)].gravest.result for design in (pair.bad, pair.good)]
+    return [row.cells[table.designs.index(design)].gravest.design_cell for design in (pair.bad, pair.good)]
 
 
 def amount(result, aspect):

@@ -13,6 +13,7 @@ from splitbrain.experiments.define.spec.document import read_tree, tree_of
 from splitbrain.experiments.define.spec.load import load_spec, spec_of
 from splitbrain.experiments.define.spec.points import BUILT_IN
 from splitbrain.experiments.define.spec.problem import InvalidFile
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.survival.builder import survival_of
 
 ROWS = {name: row for name, row in read_tree(BUILT_IN["thorough"]).plain()["scenarios"].items() if name != "extends"}
@@ -88,9 +89,9 @@ def test_spread_clients_are_measured_against_a_calm_run_with_spread_clients(tmp_
     scenarios = {"extends": "thorough", "longest_wait": "500ms", "split": harmless}
     document = RAFT | {"cluster": far, "system": {"dynamo": {"r": 1, "w": 1}}, "scenarios": scenarios}
     runs = run(document, scenario=("no-fault", "split@us-east-1"), store=tmp_path, jobs=1).runs
-    table = survival_of((one.stored.plan, one.stored.summary) for one in runs)
+    table = survival_of(Run(one.stored.plan, one.stored.summary) for one in runs)
     ((baseline, _),) = table.baselines[0]
-    result = table.failures[0].cells[0].gravest.result
+    result = table.failures[0].cells[0].gravest.design_cell
     assert baseline.workloads[0].settings["routing"]["choose"] == "spread"
     assert result.typical.impact.is_against_calm
     assert not result.typical.of_kinds("slow")

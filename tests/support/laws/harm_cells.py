@@ -26,7 +26,7 @@ SERVED = """SELECT count(*) FROM requests WHERE list_contains($users, users) AND
 
 def misplaced_rows(run):
     """A row for each time at which steps began, which names those that were still in force. No step repeats."""
-    rows = [row for row in run.table().rows if row.cells[0].result.typical.rows]
+    rows = [row for row in run.table().rows if row.cells[0].design_cell.typical.rows]
     expected = run.history.rows(STEPS)
     if [(row.begin_ms, len(row.in_force)) for row in run.impact.rows] != expected:
         yield f"the rows are {run.impact.rows}, and the steps {expected}"
@@ -37,25 +37,25 @@ def misplaced_rows(run):
 def phrases(run):
     """Yields what each cell of a failure shows on requests, with its text."""
     for row in run.table().rows:
-        result = row.cells[0].result
-        for shown in result.shown:
-            if shown.harm.length_ms and shown.harm.share is not None and not shown.harm.is_unknown:
-                yield shown, topic_text(result, shown)
+        result = row.cells[0].design_cell
+        for topic_harms in result.topics:
+            if topic_harms.harm.length_ms and topic_harms.harm.share is not None and not topic_harms.harm.is_unknown:
+                yield topic_harms, topic_text(result, topic_harms)
 
 
 def untrue_phrases(run):
-    for shown, text in phrases(run):
-        if shown.topic in ("check", "lost", "doubled") or any(map(is_of_deliveries, shown.clauses)):
+    for topic_harms, text in phrases(run):
+        if topic_harms.topic in ("check", "lost", "doubled") or any(map(is_of_deliveries, topic_harms.clauses)):
             continue
         try:
             assert len(text) <= LONGEST_PHRASE, "too long"
-            for harm, clause in zip(shown.clauses, text.split(", and "), strict=False):
-                assert_clause_holds(run, shown.topic, harm, clause)
+            for harm, clause in zip(topic_harms.clauses, text.split(", and "), strict=False):
+                assert_clause_holds(run, topic_harms.topic, harm, clause)
             if longest := re.search(f"up to {TIME}", text):
-                longest_ms = max(harm.longest_wait_ms for harm in shown.example.harms)
+                longest_ms = max(harm.longest_wait_ms for harm in topic_harms.example.harms)
                 assert time_ms(*longest.groups()) == pytest.approx(longest_ms, rel=0.06), "longest latency"
         except AssertionError as error:
-            yield f"`{text}` in {shown.harm.spans_ms}: {error}"
+            yield f"`{text}` in {topic_harms.harm.spans_ms}: {error}"
 
 
 def assert_clause_holds(run, topic, harm, text):
@@ -93,7 +93,7 @@ def assert_throughput_was_not_back(run, harm):
 
 def unstated_outages(run):
     """The longest time in which a workload waited for any answer is stated. That of a region is, within a second."""
-    outages = [shown.harm for shown, _ in phrases(run) if shown.topic == "outage"]
+    outages = [topic_harms.harm for topic_harms, _ in phrases(run) if topic_harms.topic == "outage"]
     stated_ms = max((harm.length_ms for harm in outages), default=0)
     for name, region in run.history.rows("SELECT DISTINCT workload, unnest([region, '%']) FROM requests"):
         users, margin_ms = {"name": name, "region": region}, 0 if region == "%" else 1_000

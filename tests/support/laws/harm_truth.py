@@ -10,6 +10,7 @@ from support.laws.harm_counts import answers_within, printed_count
 from support.laws.harm_files import MOST_CLIENTS
 
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.harms import DELIVERY
 
@@ -170,7 +171,7 @@ def without_faults(run):
 def untrue(run):
     """The problems with a run's harms. Returns them, and the harms that were judged."""
     impact, problems, judged = run.impact, [], []
-    table = table_by_fault({"drawn": [(run.plan, run.summary)]}, is_whole=True)
+    table = table_by_fault({"drawn": [Run(run.plan, run.summary)]}, is_whole=True)
     printed = {statement.text for row in table.all_rows for cell in row.cells for statement in cell.statements}
     for is_usual, harms in ((False, impact.harms), (True, impact.usual_harms)):
         source = without_faults(run) if is_usual else run

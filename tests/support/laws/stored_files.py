@@ -9,7 +9,7 @@ from support.laws.history_sql import History
 
 import splitbrain
 from splitbrain.experiments.define.plan.scenarios import scenario_of
-from splitbrain.experiments.results.harms.runs import against_calm
+from splitbrain.experiments.results.harms.runs import Run, against_calm
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.survival.builder import survival_of
@@ -44,8 +44,8 @@ class Ran(NamedTuple):
     def table(self):
         """The table that `run` prints."""
         if self.calm:
-            return harm_table(survival_of([(run.plan, run.summary) for run in (self.calm, self)]))
-        return table_by_fault({"drawn": [(self.plan, self.summary)]})
+            return harm_table(survival_of([Run(run.plan, run.summary) for run in (self.calm, self)]))
+        return table_by_fault({"drawn": [Run(self.plan, self.summary)]})
 
     def usual_waits_ms(self):
         usual = self.calm or self
@@ -78,7 +78,7 @@ def ran(file, store):
 
 def against(faulty, calm):
     """A run measured against a calm one, whatever the seed of that."""
-    partner = replace(calm.plan, seed=faulty.plan.seed), calm.summary
-    (_, summary), _ = against_calm([(faulty.plan, faulty.summary), partner])
+    partner = Run(replace(calm.plan, seed=faulty.plan.seed), calm.summary)
+    (_, summary), _ = against_calm([Run(faulty.plan, faulty.summary), partner])
     assert summary.impact.is_against_calm
     return faulty._replace(summary=summary, calm=calm)

@@ -4,6 +4,7 @@ from itertools import count, product
 from types import SimpleNamespace
 
 from splitbrain.experiments.results.harms.cells.design_cell import whole, without_faults
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact, Outage
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -48,9 +49,8 @@ def run(*parts, wait_ms=2.0, **more):
     waits = tuple((one, wait_ms) for one in EVERYONE)
     impact = Impact(users=EVERYONE, harms=harms, outages=outages, usual_waits_ms=waits, **more)
     names = {"run": str(next(_IDS)), "dir": "", "experiment": "made", "variant": None, "fabric": "sim"}
-    return SimpleNamespace(chaos=(), final=None, record="events", scenario=None), Summary(
-        **names, seed=1, params={}, digest=None, ok=True, impact=impact
-    )
+    plan = SimpleNamespace(chaos=(), final=None, record="events", scenario=None)
+    return Run(plan, Summary(**names, seed=1, params={}, digest=None, ok=True, impact=impact))
 
 
 def result(*parts):

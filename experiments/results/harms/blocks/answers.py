@@ -7,7 +7,7 @@ from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.blocks import by_users
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Entry, Group, Remark, single_column
 from splitbrain.experiments.results.harms.blocks.by_users import Clauses
-from splitbrain.experiments.results.harms.blocks.cell import AS_USUAL, Cell
+from splitbrain.experiments.results.harms.blocks.cell import AS_USUAL, BlockCell
 from splitbrain.experiments.results.harms.cells.stated import is_about_throughput, is_stated_as_count, stated_median_ms
 from splitbrain.experiments.results.harms.cells.words import latency_text, rate_text
 from splitbrain.experiments.results.store.harms import DELIVERY, Harm
@@ -16,7 +16,7 @@ from splitbrain.experiments.text.plurals import counted
 STALE_READS = "stale"
 
 
-def throughput_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def throughput_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The rate to which a closed loop fell. That of only some users needs a remark, with their own usual rate."""
     designs = [slow_clauses(cell, of_throughput=True) for cell in cells]
     if not any(design.harms for design in designs):
@@ -45,7 +45,7 @@ def rate_entry(rate_ops_s: float | None) -> Entry:
     return Entry(rate_text(rate_ops_s), rate_ops_s or 0)
 
 
-def slow_clauses(cell: Cell, *, of_throughput: bool = False) -> Clauses:
+def slow_clauses(cell: BlockCell, *, of_throughput: bool = False) -> Clauses:
     """A cell's clauses on slowness are either about the throughput of a closed loop, or about single answers."""
     slow = cell.on("slow")
     clauses = slow.clauses if slow else ()
@@ -61,13 +61,13 @@ def _not_slower(design: Clauses) -> Entry:
     return AS_USUAL if entry == ZERO else entry
 
 
-def slowest_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def slowest_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The slowest answer or delivery. One line below has who was slow, and for how long."""
     designs = [slow_clauses(cell) for cell in cells]
     entries = []
     remarks = []
     for index, design in enumerate(designs):
-        slow = design.shown
+        slow = design.topic_harms
         if slow is None:
             entries.append(_not_slower(design))
             continue
@@ -82,7 +82,7 @@ def slowest_groups(cells: Sequence[Cell]) -> Iterator[Group]:
         yield single_column("slowest", _slowest_title(functions), entries)._replace(remarks=tuple(remarks))
 
 
-def _has_waited_out_outage(cell: Cell) -> bool:
+def _has_waited_out_outage(cell: BlockCell) -> bool:
     """Such requests belong to the outage and not to the slow ones, although they may have taken longer."""
     outage = cell.on("outage")
     return outage is not None and any(harm.waited or harm.kind == "slow" for harm in outage.clauses)
@@ -94,7 +94,7 @@ def _slowest_title(functions: set[str]) -> str:
     return "slowest" if DELIVERY in functions else "slowest answer"
 
 
-def stale_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def stale_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The share of stale reads, and how long they lasted."""
     designs = []
     for cell in cells:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.results.harms.blocks import answers, cluster, failures, usual
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Block, Group, Remark
-from splitbrain.experiments.results.harms.blocks.cell import Cell
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
 from splitbrain.experiments.results.harms.blocks.commands import with_outcomes
 from splitbrain.experiments.results.harms.blocks.during import during_groups
 from splitbrain.experiments.results.harms.blocks.worst_run import worst_run_groups
@@ -37,11 +37,14 @@ def blocks_of(table: HarmTable) -> list[Block]:
 def block_of(row: HarmRow, table: HarmTable) -> Block:
     """The block of one row of a table."""
     if row.title in (START, CALM):
-        cells = [Cell(cell.result) for cell in row.cells]
+        cells = [BlockCell(cell.design_cell) for cell in row.cells]
         all_cells = cells
     else:
-        cells = [Cell(cell.result, usual.result) for cell, usual in zip(row.cells, table.usual.cells, strict=True)]
-        all_cells = [Cell(cell.result) for failure in table.rows for cell in failure.cells]
+        cells = [
+            BlockCell(cell.design_cell, usual.design_cell)
+            for cell, usual in zip(row.cells, table.usual.cells, strict=True)
+        ]
+        all_cells = [BlockCell(cell.design_cell) for failure in table.rows for cell in failure.cells]
     groups = [*(_usual_groups(cells) if row.title == CALM else ()), *_harm_groups(cells, all_cells)]
     block = Block(row.heading, table.designs, tuple(groups), words=())
     for index, cell in enumerate(row.cells):
@@ -49,13 +52,13 @@ def block_of(row: HarmRow, table: HarmTable) -> Block:
     return block._replace(groups=()) if all(block.words) else with_outcomes(block, row.cells)
 
 
-def _usual_groups(cells: Sequence[Cell]) -> Iterator[Group]:
-    designs = [usual_impact(cell.result) if cell.result else Impact() for cell in cells]
+def _usual_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
+    designs = [usual_impact(cell.design_cell) if cell.design_cell else Impact() for cell in cells]
     yield from usual.latency_groups(designs)
     yield from usual.throughput_groups(designs)
 
 
-def _harm_groups(cells: Sequence[Cell], all_cells: Sequence[Cell]) -> Iterator[Group]:
+def _harm_groups(cells: Sequence[BlockCell], all_cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The gravest first. A harm that no design has gets none."""
     yield from cluster.check_groups(cells)
     yield from cluster.loss_groups(cells, all_cells)

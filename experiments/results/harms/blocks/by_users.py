@@ -4,9 +4,9 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Column, Entry, Group, Remark
-from splitbrain.experiments.results.harms.blocks.cell import Cell
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
 from splitbrain.experiments.results.harms.blocks.crowds import Crowd, named_crowds
-from splitbrain.experiments.results.harms.cells.medians import Shown, users_elsewhere
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms, users_elsewhere
 from splitbrain.experiments.results.harms.cells.phrases import READS, Wording
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import Harm, Topic
@@ -20,19 +20,19 @@ SOME = Entry("some")  # for harmed users beyond the two clauses of a cell
 class Clauses(NamedTuple):
     """The clauses that one design's cell has on a topic."""
 
-    cell: Cell
+    cell: BlockCell
     topic: Topic
     harms: Sequence[Harm]  # none if it lacks the topic
 
     @property
-    def shown(self) -> Shown | None:
+    def topic_harms(self) -> TopicHarms | None:
         return self.cell.on(self.topic) if self.harms else None
 
     @property
     def wording(self) -> Wording:
         """Only for a design with a clause."""
-        assert self.shown is not None
-        return self.cell.wording(self.shown)
+        assert self.topic_harms is not None
+        return self.cell.wording(self.topic_harms)
 
     def of(self, users: Collection[UserGroup]) -> Harm | None:
         """The first clause that names any of these users."""
@@ -41,10 +41,10 @@ class Clauses(NamedTuple):
     @property
     def in_runs(self) -> str:
         """The suffix of a remark: ` in 2 of 5 runs`, or none."""
-        return self.cell.in_runs(self.shown.runs if self.shown else 0)
+        return self.cell.in_runs(self.topic_harms.runs if self.topic_harms else 0)
 
     def of_runs(self, entry: Entry) -> Entry:
-        return self.cell.of_runs(entry, self.shown.runs if self.shown else 0)
+        return self.cell.of_runs(entry, self.topic_harms.runs if self.topic_harms else 0)
 
 
 def with_columns(
@@ -137,11 +137,11 @@ def _entry(design: Clauses, crowd: Crowd, entry_of: Callable[[Harm], Entry]) -> 
         return design.of_runs(entry_of(harm).followed_by(_time(design, harm)))
     if crowd.isdisjoint(design.cell.users):
         return BLANK
-    if design.shown and _harms_in_most_runs(design.shown, crowd):
+    if design.topic_harms and _harms_in_most_runs(design.topic_harms, crowd):
         return SOME
     return design.cell.unharmed(design.topic, crowd)
 
 
-def _harms_in_most_runs(shown: Shown, crowd: Crowd) -> bool:
-    runs = [in_run for in_run in shown.by_run if any(crowd.intersection(harm.users) for harm in in_run.harms)]
-    return 2 * len(runs) >= len(shown.by_run)
+def _harms_in_most_runs(topic_harms: TopicHarms, crowd: Crowd) -> bool:
+    runs = [in_run for in_run in topic_harms.by_run if any(crowd.intersection(harm.users) for harm in in_run.harms)]
+    return 2 * len(runs) >= len(topic_harms.by_run)

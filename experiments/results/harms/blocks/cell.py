@@ -4,8 +4,8 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Entry
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.cells.phrases import Wording
 from splitbrain.experiments.results.store.harms import Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -15,57 +15,60 @@ GOES_ON = Entry("goes on")
 AS_USUAL = Entry("as usual")
 
 
-class Cell(NamedTuple):
+class BlockCell(NamedTuple):
     """A design's result in one row of the table of harms."""
 
-    result: Result | None  # None if it did not run there
-    usual: Result | None = None  # its result without faults; None in that row itself
+    design_cell: DesignCell | None  # None if it did not run there
+    usual: DesignCell | None = None  # its result without faults; None in that row itself
 
     @property
     def users(self) -> set[UserGroup]:
-        seeds = self.result.seeds if self.result else ()
-        return {group for seed in seeds for group in seed.impact.users}
+        run_cells = self.design_cell.run_cells if self.design_cell else ()
+        return {group for run_cell in run_cells for group in run_cell.impact.users}
 
     @property
     def shows_nothing(self) -> bool:
         """Whether its runs say nothing about this failure, so that a 0 would be made up."""
-        if self.result is None or self.result.shows_nothing:
+        if self.design_cell is None or self.design_cell.shows_nothing:
             return True
-        return any(seed.summary.impact is None for seed in self.result.seeds) and not self.result.shown
+        return (
+            any(run_cell.summary.impact is None for run_cell in self.design_cell.run_cells)
+            and not self.design_cell.topics
+        )
 
-    def on(self, topic: Topic) -> Shown | None:
-        return self.result.on(topic) if self.result else None
+    def on(self, topic: Topic) -> TopicHarms | None:
+        return self.design_cell.on(topic) if self.design_cell else None
 
-    def wording(self, shown: Shown) -> Wording:
-        assert self.result is not None  # since it has a topic
-        return self.result.wording(shown.example.seed)
+    def wording(self, topic_harms: TopicHarms) -> Wording:
+        assert self.design_cell is not None  # since it has a topic
+        return self.design_cell.wording(topic_harms.example.run_cell)
 
     def in_runs(self, count: int) -> str:
         """The suffix ` in 2 of 5 runs`, or none."""
-        return self.result.in_runs(count) if self.result else ""
+        return self.design_cell.in_runs(count) if self.design_cell else ""
 
     def of_runs(self, entry: Entry, count: int) -> Entry:
         """An entry that says so if only some runs have its harm: `27 in 2/5 runs`."""
-        seeds = len(self.result.seeds) if self.result else 0
+        seeds = len(self.design_cell.run_cells) if self.design_cell else 0
         return entry.followed_by(f"in {count}/{seeds} runs") if 0 < count < seeds else entry
 
     def unharmed(self, topic: Topic, users: Collection[UserGroup] = ()) -> Entry:
         """The entry of some users, or all, for whom no harm of a topic began here. It is 0 only if they had none."""
-        if self.result is None or self.shows_nothing:
+        if self.design_cell is None or self.shows_nothing:
             return BLANK
-        if any(shown.harm.is_unknown and shown.topic == topic for shown in self.result.shown):
+        if any(topic_harms.harm.is_unknown and topic_harms.topic == topic for topic_harms in self.design_cell.topics):
             return UNKNOWN
-        earlier = [harm for seed in self.result.seeds for harm in seed.ongoing if harm.topic == topic]
+        earlier = [harm for run_cell in self.design_cell.run_cells for harm in run_cell.ongoing if harm.topic == topic]
         if any(not users or set(harm.users).intersection(users) for harm in earlier):
             return GOES_ON
-        if self.usual and (self.usual.on(topic) or _has_usual_requests(self.result, topic)):
+        if self.usual and (self.usual.on(topic) or _has_usual_requests(self.design_cell, topic)):
             return AS_USUAL
         return ZERO
 
 
-def _has_usual_requests(result: Result, topic: Topic) -> bool:
+def _has_usual_requests(cell: DesignCell, topic: Topic) -> bool:
     """Whether some requests failed, were refused or were stale, but no more than without a fault."""
-    for seed in result.seeds:
-        if any(usual.slot == topic and usual.row in seed.rows for usual in seed.impact.as_usual):
+    for run_cell in cell.run_cells:
+        if any(usual.slot == topic and usual.row in run_cell.rows for usual in run_cell.impact.as_usual):
             return True
     return False

@@ -13,9 +13,9 @@ from splitbrain.experiments.results.harms.blocks.block import (
     results_group,
     single_column,
 )
-from splitbrain.experiments.results.harms.blocks.cell import AS_USUAL, UNKNOWN, Cell
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.medians import MedianOutage, Shown
+from splitbrain.experiments.results.harms.blocks.cell import AS_USUAL, UNKNOWN, BlockCell
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import MedianOutage, TopicHarms
 from splitbrain.experiments.results.harms.cells.run_cell import identity
 from splitbrain.experiments.results.harms.cells.statements import lacks_leader
 from splitbrain.experiments.results.harms.cells.words import length_text
@@ -26,7 +26,7 @@ NOT_CHECKED = Entry("not checked", style="unsure")
 NONE_FOUND = Entry("none found")  # later writes may hide a loss
 
 
-def loss_groups(cells: Sequence[Cell], all_cells: Sequence[Cell]) -> Iterator[Group]:
+def loss_groups(cells: Sequence[BlockCell], all_cells: Sequence[BlockCell]) -> Iterator[Group]:
     """A group for each kind of loss or doubling, such as `writes lost`.
 
     Args:
@@ -35,18 +35,18 @@ def loss_groups(cells: Sequence[Cell], all_cells: Sequence[Cell]) -> Iterator[Gr
     for example in _examples(all_cells, "lost", "doubled"):
         entries = []
         for cell in cells:
-            if shown := _like(example, cell.result):
-                count = count_entry(shown.harm.count, is_bound=shown.harm.is_lower_bound)
-                entries.append(cell.of_runs(count._replace(style="bad"), shown.runs))
+            if topic_harms := _like(example, cell.design_cell):
+                count = count_entry(topic_harms.harm.count, is_bound=topic_harms.harm.is_lower_bound)
+                entries.append(cell.of_runs(count._replace(style="bad"), topic_harms.runs))
             else:
                 entries.append(_without_loss(example, cell))
         title = f"{example.item}s {'overwritten' if example.is_overwritten else example.kind}"
         yield single_column(title, title, entries)
 
 
-def lost_later_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def lost_later_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """A group for each kind of item that some design acknowledged under this step, and lost later."""
-    losses_by_design = [cell.result.lost_later if cell.result else {} for cell in cells]
+    losses_by_design = [cell.design_cell.lost_later if cell.design_cell else {} for cell in cells]
     examples = {item: lost.harm for losses in losses_by_design for item, lost in losses.items()}
     for item, example in examples.items():
         entries = []
@@ -59,11 +59,11 @@ def lost_later_groups(cells: Sequence[Cell]) -> Iterator[Group]:
         yield single_column(f"{item}s lost later", f"{item}s acknowledged here, and lost later", entries)
 
 
-def _without_lost_later(example: Harm, cell: Cell) -> Entry:
+def _without_lost_later(example: Harm, cell: BlockCell) -> Entry:
     """It is 0 only if the design's runs show all their losses, and when each was acknowledged."""
-    if cell.result is None or cell.shows_nothing:
+    if cell.design_cell is None or cell.shows_nothing:
         return BLANK
-    impacts = [seed.impact for seed in cell.result.seeds]
+    impacts = [run_cell.impact for run_cell in cell.design_cell.run_cells]
     if any(identity(harm) == identity(example) for impact in impacts for harm in impact.usual_harms):
         return AS_USUAL
     harms = (harm for impact in impacts for harm in impact.harms)
@@ -75,41 +75,41 @@ def _without_lost_later(example: Harm, cell: Cell) -> Entry:
     return _without_loss(example, cell)
 
 
-def _examples(cells: Sequence[Cell], *kinds: Kind) -> list[Harm]:
+def _examples(cells: Sequence[BlockCell], *kinds: Kind) -> list[Harm]:
     """One harm for each topic of these kinds that some design is known to have."""
     examples: dict[Hashable, Harm] = {}
     for cell in cells:
-        for shown in cell.result.with_own_phrase if cell.result else ():
-            harm = shown.harm
+        for topic_harms in cell.design_cell.with_own_phrase if cell.design_cell else ():
+            harm = topic_harms.harm
             if harm.kind in kinds and not harm.is_unknown and not harm.lacking:
                 examples.setdefault(identity(harm), harm)
     return list(examples.values())
 
 
-def _like(example: Harm, result: Result | None) -> Shown | None:
-    topics = result.shown if result else ()
-    return next((shown for shown in topics if identity(shown.harm) == identity(example)), None)
+def _like(example: Harm, design_cell: DesignCell | None) -> TopicHarms | None:
+    topics = design_cell.topics if design_cell else ()
+    return next((topic_harms for topic_harms in topics if identity(topic_harms.harm) == identity(example)), None)
 
 
-def _without_loss(example: Harm, cell: Cell) -> Entry:
+def _without_loss(example: Harm, cell: BlockCell) -> Entry:
     """The entry of a design whose cell has no such loss or doubling. It is 0 only if its runs show that."""
-    result = cell.result
-    if result is None or cell.shows_nothing:
+    design_cell = cell.design_cell
+    if design_cell is None or cell.shows_nothing:
         return BLANK
-    if any(shown.harm.is_unknown and shown.topic == example.kind for shown in result.shown):
+    if any(topic_harms.harm.is_unknown and topic_harms.topic == example.kind for topic_harms in design_cell.topics):
         return UNKNOWN
     if _like(example, cell.usual):
         return AS_USUAL
     if example.kind == "doubled":
         return ZERO
-    if not checks_losses(result.runs):
+    if not checks_losses(design_cell.runs):
         return NOT_CHECKED
-    if example.item == "record" and not all(map(counts_lost_records, result.runs)):
+    if example.item == "record" and not all(map(counts_lost_records, design_cell.runs)):
         return NOT_CHECKED
-    return NONE_FOUND if any(map(hides_losses, result.runs)) else ZERO
+    return NONE_FOUND if any(map(hides_losses, design_cell.runs)) else ZERO
 
 
-def check_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def check_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """A column for each check that some design fails."""
     columns = []
     for example in _examples(cells, "check"):
@@ -118,15 +118,15 @@ def check_groups(cells: Sequence[Cell]) -> Iterator[Group]:
         yield results_group("check", columns)
 
 
-def _check_entry(example: Harm, cell: Cell) -> Entry:
+def _check_entry(example: Harm, cell: BlockCell) -> Entry:
     """Its number is the share of the runs that fail the check."""
-    if cell.result is None or cell.shows_nothing:
+    if cell.design_cell is None or cell.shows_nothing:
         return BLANK
-    seeds = cell.result.seeds
-    if shown := _like(example, cell.result):
-        text = "fails, as expected" if shown.harm.is_expected else "fails"
-        return cell.of_runs(Entry(text, len(shown.by_run) / len(seeds), "bad"), shown.runs)
-    verdicts = [seed.summary.verdicts.get(example.check) for seed in seeds]
+    run_cells = cell.design_cell.run_cells
+    if topic_harms := _like(example, cell.design_cell):
+        text = "fails, as expected" if topic_harms.harm.is_expected else "fails"
+        return cell.of_runs(Entry(text, len(topic_harms.by_run) / len(run_cells), "bad"), topic_harms.runs)
+    verdicts = [run_cell.summary.verdicts.get(example.check) for run_cell in run_cells]
     results = {verdict.valid if verdict else None for verdict in verdicts}
     if False in results:  # the cell has only what this failure added
         return Entry("fails, as usual", style="bad")
@@ -135,11 +135,11 @@ def _check_entry(example: Harm, cell: Cell) -> Entry:
     return Entry("passes", 0) if results == {True} else UNKNOWN
 
 
-def leader_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def leader_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """For each service that lacked a leader, how long that took."""
     outages_by_design = []
     for cell in cells:
-        of_cluster = cell.result.outages if cell.result else ()
+        of_cluster = cell.design_cell.outages if cell.design_cell else ()
         outages_by_design.append({outage.service: outage for outage in of_cluster if lacks_leader(outage)})
     for service in dict.fromkeys(service for outages in outages_by_design for service in outages):
         entries = []

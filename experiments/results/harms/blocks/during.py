@@ -8,8 +8,8 @@ from splitbrain.experiments.measure.metrics.phases import PhaseMetric
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.blocks.answers import slow_clauses
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Entry, Group, single_column
-from splitbrain.experiments.results.harms.blocks.cell import Cell
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import LagRange, lag_range
@@ -18,7 +18,7 @@ OF_CLOSED_LOOPS = {"throughput_ops_s": "mean rate"}
 OF_ALL_LOOPS = {"latency_p50_ms": "p50", "latency_p99_ms": "p99"}
 
 
-def during_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def during_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """Only if the fault made requests slow. The latency of those that an outage spared would mislead."""
     has_less_throughput = any(slow_clauses(cell, of_throughput=True).harms for cell in cells)
     if not has_less_throughput and not any(map(_has_slow_requests, cells)):
@@ -30,7 +30,7 @@ def during_groups(cells: Sequence[Cell]) -> Iterator[Group]:
             yield single_column(metric, title, entries).optional()
 
 
-def _has_slow_requests(cell: Cell) -> bool:
+def _has_slow_requests(cell: BlockCell) -> bool:
     """Whether more than a few were slow while the fault was in force. These metrics leave deliveries out."""
     design = slow_clauses(cell)
     for harm in design.harms:
@@ -40,23 +40,23 @@ def _has_slow_requests(cell: Cell) -> bool:
     return False
 
 
-def _entry(cell: Cell, metric: str) -> Entry:
+def _entry(cell: BlockCell, metric: str) -> Entry:
     """The median over the seeds; blank unless each has a value."""
-    seeds = cell.result.seeds if cell.result else ()
-    known = [ends for seed in seeds if (ends := _range(seed, metric))]
-    if not seeds or len(known) < len(seeds):
+    run_cells = cell.design_cell.run_cells if cell.design_cell else ()
+    known = [ends for run_cell in run_cells if (ends := _range(run_cell, metric))]
+    if not run_cells or len(known) < len(run_cells):
         return BLANK
     middle = LagRange(metric, median(ends.measured for ends in known), median(ends.best for ends in known))
     return Entry(bounded(short_value(metric, middle.measured), is_bound=False, lag_bound=middle.bound), middle.measured)
 
 
-def _range(seed: Seed, metric: str) -> LagRange | None:
+def _range(run_cell: RunCell, metric: str) -> LagRange | None:
     """None unless the cell covers a single fault that overlaps no other, whose harm would be in the value too."""
-    rows = [seed.impact.rows[number - 1] for number in seed.rows]
+    rows = [run_cell.impact.rows[number - 1] for number in run_cell.rows]
     labels = [label for row in rows for step in row.steps for label in step.labels]
     if len(rows) != 1 or len(labels) != 1:
         return None
     (row,) = rows
-    if row.in_force or any(row.steps[0].key in later.in_force for later in seed.impact.rows):
+    if row.in_force or any(row.steps[0].key in later.in_force for later in run_cell.impact.rows):
         return None
-    return lag_range(PhaseMetric(metric, None, "during", labels[0]).name, [seed.summary])
+    return lag_range(PhaseMetric(metric, None, "during", labels[0]).name, [run_cell.summary])

@@ -6,7 +6,7 @@ from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.blocks import by_users
 from splitbrain.experiments.results.harms.blocks.block import Entry, Group, Remark, count_entry, single_column
 from splitbrain.experiments.results.harms.blocks.by_users import Clauses
-from splitbrain.experiments.results.harms.blocks.cell import Cell
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
 from splitbrain.experiments.results.harms.cells.phrases import deliveries_of, requests_of_clients
 from splitbrain.experiments.results.harms.cells.stated import states_longest_burst
 from splitbrain.experiments.results.harms.cells.statements import outage_clauses, topic_text
@@ -17,7 +17,7 @@ FAILED = "failed_requests"  # `failed` is a metric, with another meaning
 NO_ANSWERS = "no_answers"
 
 
-def failed_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def failed_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The count of failures. It also stands beside an outage in which none failed, since all requests waited."""
     if not any(cell.on("failed") or cell.on("outage") for cell in cells):
         return
@@ -29,7 +29,7 @@ def failed_groups(cells: Sequence[Cell]) -> Iterator[Group]:
         yield single_column("failed_deliveries", "failed deliveries", deliveries)
 
 
-def _requests_and_deliveries(cell: Cell) -> tuple[Entry, Entry]:
+def _requests_and_deliveries(cell: BlockCell) -> tuple[Entry, Entry]:
     failures = cell.on("failed")
     if failures is None:
         return cell.unharmed("failed"), cell.unharmed("failed")
@@ -42,33 +42,33 @@ def _requests_and_deliveries(cell: Cell) -> tuple[Entry, Entry]:
     return cell.of_runs(count_entry(requests), failures.runs), cell.of_runs(count_entry(deliveries), failures.runs)
 
 
-def _partial_failures(cells: Sequence[Cell]) -> Iterator[Remark]:
+def _partial_failures(cells: Sequence[BlockCell]) -> Iterator[Remark]:
     """Who failed and when, unless the time without answers or the count says all of that."""
     for index, cell in enumerate(cells):
         failures = cell.on("failed")
-        if cell.result is None or failures is None or cell.result.absorbed_failures:
+        if cell.design_cell is None or failures is None or cell.design_cell.absorbed_failures:
             continue
         wording = cell.wording(failures)
         if failures.total >= FEW or any(wording.whom(failures.harm)):
             yield Remark(index, wording.clauses(failures.clauses, names_everyone=True) + cell.in_runs(failures.runs))
 
 
-def refused_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def refused_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The count of refusals. A remark has their share and their reason."""
     entries = []
     remarks = []
     for index, cell in enumerate(cells):
         refusals = cell.on("refused")
-        if cell.result and refusals:
+        if cell.design_cell and refusals:
             entries.append(cell.of_runs(count_entry(refusals.total), refusals.runs))
-            remarks.append(Remark(index, topic_text(cell.result, refusals)))
+            remarks.append(Remark(index, topic_text(cell.design_cell, refusals)))
         else:
             entries.append(cell.unharmed("refused"))
     if remarks:
         yield single_column("refused", "refused", entries)._replace(remarks=tuple(remarks))
 
 
-def outage_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def outage_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """The time without answers."""
     designs = [_outage_clauses(cell) for cell in cells]
     if any(design.harms for design in designs):
@@ -77,9 +77,9 @@ def outage_groups(cells: Sequence[Cell]) -> Iterator[Group]:
         yield by_users.with_columns(group, designs, everyone, length_entry)
 
 
-def _outage_clauses(cell: Cell) -> Clauses:
+def _outage_clauses(cell: BlockCell) -> Clauses:
     outage = cell.on("outage")
-    return Clauses(cell, "outage", outage_clauses(cell.result, outage) if cell.result and outage else ())
+    return Clauses(cell, "outage", outage_clauses(cell.design_cell, outage) if cell.design_cell and outage else ())
 
 
 def length_entry(outage: Harm) -> Entry:

@@ -26,11 +26,11 @@ def worst_place_block(rows: Sequence[HarmRow], table: HarmTable) -> Block:
 
 def _is_at_own_place(row: HarmRow, design: int) -> bool:
     """False if another place stands in, as for the leader of a design that has none."""
-    result = row.cells[design].result
-    plans = [plan for plan, _ in result.runs] if result else []
+    design_cell = row.cells[design].design_cell
+    plans = [plan for plan, _ in design_cell.runs] if design_cell else []
     return any(plan.scenario and plan.scenario.place in row.places for plan in plans)
 
 
 def _gravity(cell: HarmCell) -> tuple[float, ...]:
     """Among equal results, one that says more than `no harm` is the worse."""
-    return (*cell.result.gravity, not cell.is_fine) if cell.result else ()
+    return (*cell.design_cell.gravity, not cell.is_fine) if cell.design_cell else ()

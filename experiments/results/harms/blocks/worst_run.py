@@ -3,27 +3,31 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Entry, Group, Remark, single_column
-from splitbrain.experiments.results.harms.blocks.cell import Cell
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
 from splitbrain.experiments.results.harms.blocks.failures import length_entry
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
 from splitbrain.experiments.results.harms.cells.stated import worst_failures, worst_loss, worst_outage
 
 
-def worst_run_groups(cells: Sequence[Cell]) -> Iterator[Group]:
+def worst_run_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     """`64 records lost, 900 failed`. The narrower form has it in remarks."""
-    texts = [", ".join(_of_worst_run(cell.result)) if cell.result else "" for cell in cells]
+    texts = [", ".join(_of_worst_run(cell.design_cell)) if cell.design_cell else "" for cell in cells]
     if any(texts):
         group = single_column("worst_run", "worst run", (Entry(text) if text else BLANK for text in texts))
         remarks = (Remark(index, f"{text} in the worst run") for index, text in enumerate(texts) if text)
         yield group._replace(narrower=group._replace(columns=(), remarks=tuple(remarks)))
 
 
-def _of_worst_run(result: Result) -> Iterator[str]:
-    for shown in result.with_own_phrase:
-        if shown.topic in ("lost", "doubled") and not shown.harm.is_unknown and (loss := worst_loss(shown)):
+def _of_worst_run(design_cell: DesignCell) -> Iterator[str]:
+    for topic_harms in design_cell.with_own_phrase:
+        if (
+            topic_harms.topic in ("lost", "doubled")
+            and not topic_harms.harm.is_unknown
+            and (loss := worst_loss(topic_harms))
+        ):
             yield grave_text(loss.harm)
-    if (failures := result.on("failed")) and (most_failed := worst_failures(failures)):
+    if (failures := design_cell.on("failed")) and (most_failed := worst_failures(failures)):
         yield f"{most_failed:,} failed"
-    if (outage := result.on("outage")) and (longest := worst_outage(outage)):
+    if (outage := design_cell.on("outage")) and (longest := worst_outage(outage)):
         yield f"{length_entry(longest).text} without answers"

@@ -5,9 +5,9 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.medians import Shown
-from splitbrain.experiments.results.harms.cells.run_cell import RunTopic, Seed
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell, RunTopic
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.measure.main_cause import without_names
 from splitbrain.experiments.results.store.harms import Cause, Harm, Outage, Topic
@@ -22,13 +22,13 @@ class Extent(NamedTuple):
     runs: int = 0  # how many have it, if they are under half of those with the phrase; otherwise 0
 
 
-def extent_of(shown: Shown) -> Extent:
+def extent_of(topic_harms: TopicHarms) -> Extent:
     """The extent of the cause that a topic's example has."""
-    cause = shown.harm.cause
-    shares = [share for in_run in shown.by_run if cause and (share := _share_with(cause, in_run))]
+    cause = topic_harms.harm.cause
+    shares = [share for in_run in topic_harms.by_run if cause and (share := _share_with(cause, in_run))]
     if not shares:
-        return Extent(shown.harm.cause_share)
-    is_rare = 2 * len(shares) < len(shown.by_run)
+        return Extent(topic_harms.harm.cause_share)
+    is_rare = 2 * len(shares) < len(topic_harms.by_run)
     return Extent(median(shares), runs=len(shares) if is_rare else 0)
 
 
@@ -46,33 +46,37 @@ def _share_with(cause: Cause, in_run: RunTopic) -> float:
     return sum(harm.cause_share * requests_of(harm) for harm in alike) / max(1, sum(map(requests_of, harms)))
 
 
-def covering_outages(result: Result) -> dict[Topic, Outage]:
+def covering_outages(cell: DesignCell) -> dict[Topic, Outage]:
     """The cell's outages that need no length, each by the first topic that it causes.
 
     An outage that follows some phrases reads as the cause of them all, so it must last through each.
     """
-    topics = [shown for shown in result.with_own_phrase if shown.topic in WITH_CAUSES and not shown.harm.is_unknown]
+    topics = [
+        topic_harms
+        for topic_harms in cell.with_own_phrase
+        if topic_harms.topic in WITH_CAUSES and not topic_harms.harm.is_unknown
+    ]
     covering: dict[Topic, Outage] = {}
-    for outage in result.outages:
-        for shown in topics:
+    for outage in cell.outages:
+        for topic_harms in topics:
             # The phrase on a rare harm would not say how long the outage was in the other runs.
-            if outage.is_failover or not result.is_common(shown) or not _lasts_through(outage.cause, shown):
+            if outage.is_failover or not cell.is_common(topic_harms) or not _lasts_through(outage.cause, topic_harms):
                 break
-            if shown.harm.cause and without_names(shown.harm.cause) == without_names(outage.cause):
-                covering[shown.topic] = outage
+            if topic_harms.harm.cause and without_names(topic_harms.harm.cause) == without_names(outage.cause):
+                covering[topic_harms.topic] = outage
                 break
     return covering
 
 
-def is_brief_outage(harm: Harm, seed: Seed) -> bool:
+def is_brief_outage(harm: Harm, run_cell: RunCell) -> bool:
     """Whether a harm's cause is an outage of its run, of whichever row, that covers under half of its time."""
-    outages = _with_cause(seed.impact.outages, harm.cause) if harm.cause else []
+    outages = _with_cause(run_cell.impact.outages, harm.cause) if harm.cause else []
     return bool(outages) and not _covers(outages, [harm])
 
 
-def _lasts_through(cause: Cause, shown: Shown) -> bool:
+def _lasts_through(cause: Cause, topic_harms: TopicHarms) -> bool:
     """Whether the cell's outages of a cause cover most of a topic's time, in every run that has the topic."""
-    return all(_covers(_with_cause(in_run.seed.outages, cause), in_run.clauses) for in_run in shown.by_run)
+    return all(_covers(_with_cause(in_run.run_cell.outages, cause), in_run.clauses) for in_run in topic_harms.by_run)
 
 
 def _with_cause(outages: Sequence[Outage], cause: Cause) -> list[Outage]:

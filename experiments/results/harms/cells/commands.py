@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.cells import words
-from splitbrain.experiments.results.harms.cells.design_cell import Result
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statements import Statement
 from splitbrain.experiments.results.store.summary import SCHEDULE, CommandRecord
 
@@ -25,24 +25,26 @@ class _Kind(NamedTuple):
     is_past_end: bool
 
 
-def command_statements(result: Result) -> list[Statement]:
+def command_statements(cell: DesignCell) -> list[Statement]:
     """A statement for each outcome: first those of the commands that were not done, and those of undoings last."""
-    by_run = [seed.commands for seed in result.seeds]
+    by_run = [run_cell.commands for run_cell in cell.run_cells]
     statements = []
     for kind in sorted({_kind(command) for commands in by_run for command in commands}):
         peers_by_run = [[command for command in run if command.is_undoing == kind.is_undoing] for run in by_run]
         chosen = [command for peers in peers_by_run for command in peers if _kind(command) == kind]
-        text = _outcome_text(kind, chosen) + _which(result, kind, peers_by_run)
+        text = _outcome_text(kind, chosen) + _which(cell, kind, peers_by_run)
         statements.append(Statement(text, "done" if kind.is_done else "undone"))
     return statements
 
 
-def without_repeated_refusal(statements: Sequence[Statement], result: Result) -> list[Statement]:
+def without_repeated_refusal(statements: Sequence[Statement], cell: DesignCell) -> list[Statement]:
     """The statements, in which the note on the check of the schedule does not repeat a command's outcome."""
     short_reasons = {}
-    for seed in result.seeds:
-        if SCHEDULE in seed.summary.verdicts:
-            short_reasons[seed.summary.verdicts[SCHEDULE].reason] = seed.summary.beside_harms.verdicts[SCHEDULE].reason
+    for run_cell in cell.run_cells:
+        if SCHEDULE in run_cell.summary.verdicts:
+            short_reasons[run_cell.summary.verdicts[SCHEDULE].reason] = run_cell.summary.beside_harms.verdicts[
+                SCHEDULE
+            ].reason
     return [statement._replace(note=short_reasons.get(statement.note, statement.note)) for statement in statements]
 
 
@@ -71,18 +73,18 @@ def _lengths_text(lengths_ms: Sequence[float]) -> str:
     return f"{shortest.removesuffix(f' {unit}')} to {longest}"
 
 
-def _which(result: Result, kind: _Kind, by_run: Sequence[Sequence[CommandRecord]]) -> str:
+def _which(cell: DesignCell, kind: _Kind, by_run: Sequence[Sequence[CommandRecord]]) -> str:
     """Which of a cell's commands are of a kind; empty if all are, and the cell covers no other step.
 
     Examples: ` (in 2 of 5 runs)`, ` (repair at n2)`, ` (repair at n2, in 2 of 5 runs)`, ` (3 of 20 commands)`.
     """
     runs = [commands for commands in by_run if kind in map(_kind, commands)]
-    in_runs = result.in_runs(len(runs)).strip()
+    in_runs = cell.in_runs(len(runs)).strip()
     chosen = [command for commands in runs for command in commands if _kind(command) == kind]
     others = [command for commands in runs for command in commands if _kind(command) != kind]
     titles = list(dict.fromkeys(command.title for command in chosen))
     if not others:
-        parts = [words.some(titles) if any(map(_has_other_steps, result.seeds)) else "", in_runs]
+        parts = [words.some(titles) if any(map(_has_other_steps, cell.run_cells)) else "", in_runs]
     elif len(titles) <= words.MOST_NAMED and not any(command.title in titles for command in others):
         parts = [words.some(titles), in_runs]
     else:
@@ -91,6 +93,6 @@ def _which(result: Result, kind: _Kind, by_run: Sequence[Sequence[CommandRecord]
     return f" ({', '.join(filter(None, parts))})" if any(parts) else ""
 
 
-def _has_other_steps(seed: Seed) -> bool:
+def _has_other_steps(run_cell: RunCell) -> bool:
     """Whether a cell covers steps that gave no command, beside some that did."""
-    return 0 < len({command.place for command in seed.commands}) < seed.step_count
+    return 0 < len({command.place for command in run_cell.commands}) < run_cell.step_count

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from msgspec.structs import asdict, replace
 
 from splitbrain.experiments.measure.over_seeds import over_seeds
-from splitbrain.experiments.results.harms.cells.run_cell import RunTopic, Seed
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell, RunTopic
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.store.harms import Harm, Ongoing, Outage, Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -50,14 +50,19 @@ class MedianOutage(Outage, frozen=True, kw_only=True):
         return self.median_bursts
 
 
-class Shown(NamedTuple):
+class TopicHarms(NamedTuple):
     """What a cell states on one topic."""
 
     by_run: tuple[RunTopic, ...]  # the topic in each run that has it
     example: RunTopic
     clauses: tuple[Harm, ...]  # the medians of the runs' clauses
-    runs: int  # how many runs have this topic; 0 if all do
+    is_in_all_runs: bool
     rare_clauses: tuple[Harm, ...] = ()  # each run's clause on further users, if under half of the runs have one
+
+    @property
+    def runs(self) -> int:
+        """How many runs have this topic."""
+        return len(self.by_run)
 
     @property
     def topic(self) -> Topic:
@@ -75,9 +80,9 @@ class Shown(NamedTuple):
     def longest_wait_ms(self) -> float:
         return median(in_run.longest_wait_ms for in_run in self.by_run)
 
-    def in_run(self, seed: Seed) -> RunTopic | None:
+    def in_run(self, run_cell: RunCell) -> RunTopic | None:
         """The topic in one of the cell's runs; None if that run lacks it."""
-        return next((in_run for in_run in self.by_run if in_run.seed is seed), None)
+        return next((in_run for in_run in self.by_run if in_run.run_cell is run_cell), None)
 
 
 class LostLater(NamedTuple):
@@ -92,18 +97,19 @@ def median_count(counts: Iterable[int]) -> int:
     return ceil(median(counts))
 
 
-def median_topic(by_run: Sequence[RunTopic], all_runs: int) -> Shown:
+def median_topic(by_run: Sequence[RunTopic], all_runs: int) -> TopicHarms:
     """The medians of a topic, which `by_run` has for some of `all_runs` runs."""
     first_clauses = [in_run.harm for in_run in by_run]
     example = by_run[example_index(first_clauses)]
-    runs = len(by_run) if len(by_run) < all_runs else 0
-    shown = Shown(tuple(by_run), example, (median_harm(first_clauses),), runs)
+    topic_harms = TopicHarms(
+        tuple(by_run), example, (median_harm(first_clauses),), is_in_all_runs=len(by_run) == all_runs
+    )
 
     second_clauses = [clause for in_run in by_run if (clause := _on_further_users(in_run, example.harm))]
     unharmed_runs = len(by_run) - len(second_clauses)
     if unharmed_runs > len(second_clauses):  # their median is 0
-        return shown._replace(rare_clauses=tuple(second_clauses))
-    return shown._replace(clauses=(shown.harm, median_harm(second_clauses, unharmed_runs)))
+        return topic_harms._replace(rare_clauses=tuple(second_clauses))
+    return topic_harms._replace(clauses=(topic_harms.harm, median_harm(second_clauses, unharmed_runs)))
 
 
 def _on_further_users(in_run: RunTopic, example: Harm) -> Harm | None:
@@ -204,11 +210,11 @@ def median_outage(outages: Sequence[Outage]) -> MedianOutage:
     return MedianOutage(**asdict(medians), median_bursts=bursts, runs=len(outages))
 
 
-def median_ongoing(seeds: Sequence[Seed]) -> dict[int, list[Ongoing]]:
+def median_ongoing(run_cells: Sequence[RunCell]) -> dict[int, list[Ongoing]]:
     """The medians of the harms that go on from earlier rows, by the number of runs that have them."""
     harms_by_topic: dict[Topic, list[Ongoing]] = {}
-    for seed in seeds:
-        for harm in seed.ongoing:
+    for run_cell in run_cells:
+        for harm in run_cell.ongoing:
             harms_by_topic.setdefault(harm.topic, []).append(harm)
     medians_by_runs: dict[int, list[Ongoing]] = {}
     for harms in sorted(harms_by_topic.values(), key=len, reverse=True):
@@ -224,11 +230,11 @@ def median_ongoing(seeds: Sequence[Seed]) -> dict[int, list[Ongoing]]:
     return medians_by_runs
 
 
-def median_lost_later(seeds: Sequence[Seed]) -> dict[str, LostLater]:
+def median_lost_later(run_cells: Sequence[RunCell]) -> dict[str, LostLater]:
     """The medians of the losses that were acknowledged in a cell's row, by the name of their item."""
     losses_by_item: dict[str, list[Harm]] = {}
-    for seed in seeds:
-        for loss in seed.lost_later:
+    for run_cell in run_cells:
+        for loss in run_cell.lost_later:
             losses_by_item.setdefault(loss.item, []).append(loss)
     return {item: LostLater(median_harm(losses), len(losses)) for item, losses in losses_by_item.items()}
 

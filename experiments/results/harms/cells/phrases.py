@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
-from splitbrain.experiments.results.harms.cells.medians import Shown, median_count, users_elsewhere
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms, median_count, users_elsewhere
 from splitbrain.experiments.results.harms.cells.stated import (
     NEARLY_ALL,
     has_less_throughput,
@@ -84,27 +84,27 @@ class Wording:
         """The phrase for a time without answers that follows one of other users: `no answers for everyone for 2 s`."""
         return f"no answers {self.whom(harm).as_receivers or 'for everyone'} {self._outage_time(harm)}"
 
-    def summed(self, shown: Shown) -> str:
+    def summed(self, topic_harms: TopicHarms) -> str:
         """The phrase for all harms of one kind, which its clauses sum up.
 
         Some need nothing after their clauses: `2 requests fail`, `98% of reads stale throughout`.
         """
-        first = shown.harm
-        text = self.clauses(shown.clauses)
-        total = shown.total
+        first = topic_harms.harm
+        text = self.clauses(topic_harms.clauses)
+        total = topic_harms.total
         states_total = is_stated_as_count(first) and first.count == total
         if first.slot == "failed" and not states_total:
             # `64% fail throughout (1,132 failed)`
-            text += f" ({failed_text(shown)})"
+            text += f" ({failed_text(topic_harms)})"
         elif first.slot == "refused":
             # `40% refused for 2 s (48): circuit open`, or `2 requests refused: circuit open`
             if not states_total:
                 text += f" ({total:,})"
-            reasons = list(dict.fromkeys(harm.refusal for harm in shown.example.harms))
+            reasons = list(dict.fromkeys(harm.refusal for harm in topic_harms.example.harms))
             text += f": {some(reasons)}"
-        elif first.slot == "slow" and states_latencies(shown):
+        elif first.slot == "slow" and states_latencies(topic_harms):
             # `all slow in ap for 6 s, up to 360 ms`
-            text += f", {_summed_latencies_text(shown)}"
+            text += f", {_summed_latencies_text(topic_harms)}"
         return text
 
     def clauses(self, harms: Sequence[Harm], *, names_everyone: bool = False) -> str:
@@ -315,7 +315,7 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = F
     return Wording(everyone, is_usual=is_usual).single(harm)
 
 
-def failed_text(failures: Shown) -> str:
+def failed_text(failures: TopicHarms) -> str:
     """The count of failures: `74 failed`, or `74 failed: 48 requests, 26 deliveries`.
 
     Deliveries of messages to a consumer are counted apart, since no client saw them fail.
@@ -327,14 +327,14 @@ def failed_text(failures: Shown) -> str:
     return f"{failures.total:,} failed: {counted(requests, 'request')}, {deliveries:,} {noun}"
 
 
-def requests_of_clients(shown: Shown) -> int:
+def requests_of_clients(topic_harms: TopicHarms) -> int:
     """The count of a topic without the deliveries of messages."""
-    return median_count(in_run.total - _deliveries(in_run.harms) for in_run in shown.by_run)
+    return median_count(in_run.total - _deliveries(in_run.harms) for in_run in topic_harms.by_run)
 
 
-def deliveries_of(shown: Shown) -> int:
+def deliveries_of(topic_harms: TopicHarms) -> int:
     """The count of a topic without the requests of clients."""
-    return median_count(_deliveries(in_run.harms) for in_run in shown.by_run)
+    return median_count(_deliveries(in_run.harms) for in_run in topic_harms.by_run)
 
 
 def _deliveries(harms: Sequence[Harm]) -> int:
@@ -388,7 +388,7 @@ def _latencies_text(harm: Harm) -> str:
     return f"{typical}, at most {longest}"
 
 
-def _summed_latencies_text(slow: Shown) -> str:
+def _summed_latencies_text(slow: TopicHarms) -> str:
     """The latencies of all slow harms of a cell: `up to 360 ms`, or `median 40 ms, up to 2 s`."""
     up_to = f"up to {latency_text(slow.longest_wait_ms)}"
     median_ms = stated_median_ms(slow)

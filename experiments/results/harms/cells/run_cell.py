@@ -25,7 +25,7 @@ from splitbrain.experiments.results.store.summary import CommandRecord, Effects,
 MOST_CLAUSES = 2  # of a phrase
 
 
-class Seed(NamedTuple):
+class RunCell(NamedTuple):
     """What a cell covers of one run."""
 
     run: Run
@@ -102,7 +102,7 @@ class RunTopic(NamedTuple):
     topic: Topic
     harms: tuple[Harm, ...]  # the largest first
     clauses: tuple[Harm, ...]  # their sums: for the users who were harmed longest, and for any others
-    seed: Seed
+    run_cell: RunCell
 
     @property
     def harm(self) -> Harm:
@@ -122,22 +122,22 @@ def identity(harm: Harm) -> Hashable:
     return harm.slot, harm.check, harm.item, bool(harm.lacking), harm.is_overwritten, harm.is_unknown
 
 
-def topics_of(seed: Seed) -> dict[Hashable, RunTopic]:
+def topics_of(run_cell: RunCell) -> dict[Hashable, RunTopic]:
     """The topics of a run, each by a key that the same topic has in other runs."""
-    worst_first = sorted(seed.harms, key=lambda harm: (-severity(harm), -harm.count))
+    worst_first = sorted(run_cell.harms, key=lambda harm: (-severity(harm), -harm.count))
     topics: dict[Hashable, RunTopic] = {}
 
     outages = tuple(harm for harm in worst_first if harm.is_total and harm.slot != "refused")
-    pauses = [harm for harm in seed.sums if harm.is_total]  # times without answers that span several harms
+    pauses = [harm for harm in run_cell.sums if harm.is_total]  # times without answers that span several harms
     if outages or pauses:
-        topics["outage"] = RunTopic("outage", outages, joined_outages([*outages, *pauses]), seed)
+        topics["outage"] = RunTopic("outage", outages, joined_outages([*outages, *pauses]), run_cell)
 
     counted = [harm for harm in worst_first if _is_counted(harm)]
-    sums = [harm for harm in seed.sums if not harm.is_total]
+    sums = [harm for harm in run_cell.sums if not harm.is_total]
     for key in dict.fromkeys(identity(harm) for harm in counted + sums):
         harms = _with_identity(counted, key)
         clauses = _with_identity(sums, key) or harms[:MOST_CLAUSES]
-        topics[key] = RunTopic(clauses[0].slot, harms, clauses, seed)
+        topics[key] = RunTopic(clauses[0].slot, harms, clauses, run_cell)
     return topics
 
 

@@ -1,6 +1,6 @@
 """Decides which numbers of a harm are stated. Phrases and blocks both ask here, so they show the same ones."""
 
-from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.cells.run_cell import RunTopic
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
@@ -34,12 +34,12 @@ def states_longest_burst(outage: Harm) -> bool:
     return outage.bursts > 1 and outage.longest_burst_ms < NEARLY_ALL * (outage.length_ms or 0)
 
 
-def states_latencies(slow: Shown) -> bool:
+def states_latencies(slow: TopicHarms) -> bool:
     """Whether the slowest answer is stated. It is not if all that the users noticed is less throughput."""
     return not all(has_less_throughput(clause) for clause in slow.clauses)
 
 
-def stated_median_ms(slow: Shown) -> float | None:
+def stated_median_ms(slow: TopicHarms) -> float | None:
     """The median latency of the slow answers, if the slowest is far above it."""
     first = slow.harm
     if first.wait_ms and not is_stated_as_count(first) and slow.longest_wait_ms >= FAR_LONGER * first.wait_ms:
@@ -47,20 +47,20 @@ def stated_median_ms(slow: Shown) -> float | None:
     return None
 
 
-def worst_outage(outage: Shown) -> Harm | None:
+def worst_outage(outage: TopicHarms) -> Harm | None:
     """The time without answers of the worst run, if that is far longer than the median."""
     worst = max((in_run.harm for in_run in outage.by_run), key=lambda harm: harm.length_ms or 0)
     worst_ms, median_ms = worst.length_ms or 0, outage.harm.length_ms or 0
     return worst if worst_ms >= max(WORST_FACTOR * median_ms, median_ms + WORST_EXCESS_MS) else None
 
 
-def worst_failures(failures: Shown) -> int | None:
+def worst_failures(failures: TopicHarms) -> int | None:
     """The failed requests of the worst run, if they are far more than the median."""
     most_failed = max(in_run.total for in_run in failures.by_run)
     return most_failed if most_failed >= 2 * failures.total + FEW else None
 
 
-def worst_loss(loss: Shown) -> RunTopic | None:
+def worst_loss(loss: TopicHarms) -> RunTopic | None:
     """The loss or doubling of the worst run, if that is far more than the median."""
     worst = max(loss.by_run, key=lambda in_run: in_run.harm.count)
     return worst if worst.harm.count >= WORST_FACTOR * loss.harm.count else None

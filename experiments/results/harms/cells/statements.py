@@ -1,7 +1,7 @@
 """Chooses what a cell of the table of harms says, and in which order. `phrases.py` has the words.
 
-A cell is a list of *statements*: the problems of its runs, its harms and causes, and what goes on from earlier rows.
-A *topic* is what one phrase is about, such as the failed requests, and a `Shown` holds its medians over the runs. A
+A cell is a list of *statements*: the problems of its runs, its harms and causes, and what goes on from earlier rows. A
+*topic* is what one phrase is about, such as the failed requests, and a `TopicHarms` holds its medians over the runs. A
 *caption* is the short form of a statement, which stands beside a small chart of the cell.
 
 The topic `outage` is a time in which some users got no answers. An `Outage` is another thing: a time in which the
@@ -18,16 +18,16 @@ from msgspec.structs import replace
 from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.captions import caption_of
 from splitbrain.experiments.results.harms.cells.cause_extent import Extent, covering_outages, extent_of, is_brief_outage
-from splitbrain.experiments.results.harms.cells.design_cell import Aspect, Result
+from splitbrain.experiments.results.harms.cells.design_cell import Aspect, DesignCell
 from splitbrain.experiments.results.harms.cells.medians import (
     MedianOutage,
-    Shown,
+    TopicHarms,
     median_count,
     median_harm,
     median_ongoing,
 )
 from splitbrain.experiments.results.harms.cells.phrases import failed_text
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.stated import WORST_EXCESS_MS, worst_failures, worst_loss, worst_outage
 from splitbrain.experiments.results.harms.measure.main_cause import without_names
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
@@ -62,43 +62,43 @@ class _Phrase(NamedTuple):
     text: str
     harm: Harm  # the one that gives the statement its kind, users and cause
     caption: str = ""
-    shown: Shown | None = None  # its topic, if it covers all of that
+    topic_harms: TopicHarms | None = None  # its topic, if it covers all of that
 
 
-def statements_of(result: Result, *, is_whole: bool = False) -> list[Statement]:
+def statements_of(cell: DesignCell, *, is_whole: bool = False) -> list[Statement]:
     """All statements of a cell, in order. There is a phrase for each topic.
 
     With `is_whole`, a single run gets a phrase for each harm. Those have no counterparts in other runs, so no medians.
     """
     outages: Sequence[Outage]
-    covering = {} if is_whole else covering_outages(result)
-    if is_whole and len(result.seeds) == 1:
-        outages = result.seeds[0].outages
-        phrases = _phrases_by_harm(result)
+    covering = {} if is_whole else covering_outages(cell)
+    if is_whole and len(cell.run_cells) == 1:
+        outages = cell.run_cells[0].outages
+        phrases = _phrases_by_harm(cell)
     else:
-        outages = result.outages
-        phrases = _phrases_by_topic(result)
+        outages = cell.outages
+        phrases = _phrases_by_topic(cell)
 
-    statements = _problems(result)
-    if untested := untested_statement(result):
+    statements = _problems(cell)
+    if untested := untested_statement(cell):
         statements.append(untested)
-    statements += _harms_and_causes(result, phrases, outages, covering=covering)
-    statements += _failed_by_lag(result)
-    statements += _rare_outage(result)
-    statements += _worst_outage(result)
-    statements += _worst_failures(result)
-    statements += _worst_losses(result)
-    statements += dict.fromkeys(_replies(result))  # without repetitions
-    statements += _exits(result)
-    statements += _first_start_losses(result)
-    statements += [_outage_statement(result, outage) for outage in outages if outage not in covering.values()]
-    statements += _prolonged(result)
-    statements += _ongoing(result)
+    statements += _harms_and_causes(cell, phrases, outages, covering=covering)
+    statements += _failed_by_lag(cell)
+    statements += _rare_outage(cell)
+    statements += _worst_outage(cell)
+    statements += _worst_failures(cell)
+    statements += _worst_losses(cell)
+    statements += dict.fromkeys(_replies(cell))  # without repetitions
+    statements += _exits(cell)
+    statements += _first_start_losses(cell)
+    statements += [_outage_statement(cell, outage) for outage in outages if outage not in covering.values()]
+    statements += _prolonged(cell)
+    statements += _ongoing(cell)
     return statements
 
 
 def _harms_and_causes(
-    result: Result, phrases: Iterable[_Phrase], outages: Sequence[Outage], *, covering: Mapping[Topic, Outage]
+    cell: DesignCell, phrases: Iterable[_Phrase], outages: Sequence[Outage], *, covering: Mapping[Topic, Outage]
 ) -> Iterator[Statement]:
     """The statements of some phrases, each followed by its cause.
 
@@ -108,10 +108,10 @@ def _harms_and_causes(
     for phrase in phrases:
         statement, cause = _harm_statement(phrase), phrase.harm.cause
         cause_text = _cause_text(phrase.harm, is_beside_outage=bool(outages))
-        if cause and cause_text and without_names(cause) not in stated_causes and not _has_brief_cause(result, phrase):
+        if cause and cause_text and without_names(cause) not in stated_causes and not _has_brief_cause(cell, phrase):
             stated_causes.add(without_names(cause))
-            share, runs = extent_of(phrase.shown) if phrase.shown else Extent(phrase.harm.cause_share)
-            with_extent = cause_words.with_share(cause_text, share) + result.in_runs(runs)
+            share, runs = extent_of(phrase.topic_harms) if phrase.topic_harms else Extent(phrase.harm.cause_share)
+            with_extent = cause_words.with_share(cause_text, share) + cell.in_runs(runs)
             if len(cause_text) > LONGEST_CAUSE:
                 yield statement._replace(note=with_extent)  # only checks have another note, and they have no cause
             else:
@@ -119,15 +119,15 @@ def _harms_and_causes(
                 yield Statement(with_extent, "cause")
         else:
             yield statement
-            if phrase.shown and phrase.shown.topic in covering:
-                yield _outage_statement(result, covering[phrase.shown.topic], has_length=False)
+            if phrase.topic_harms and phrase.topic_harms.topic in covering:
+                yield _outage_statement(cell, covering[phrase.topic_harms.topic], has_length=False)
 
 
-def _has_brief_cause(result: Result, phrase: _Phrase) -> bool:
+def _has_brief_cause(cell: DesignCell, phrase: _Phrase) -> bool:
     """Whether a phrase's cause is an outage that explains little of it. The row of that outage states its length."""
-    if phrase.shown is None:
-        return is_brief_outage(phrase.harm, result.typical)
-    return is_brief_outage(phrase.shown.example.harm, phrase.shown.example.seed)
+    if phrase.topic_harms is None:
+        return is_brief_outage(phrase.harm, cell.typical)
+    return is_brief_outage(phrase.topic_harms.example.harm, phrase.topic_harms.example.run_cell)
 
 
 def _harm_statement(phrase: _Phrase) -> Statement:
@@ -138,28 +138,28 @@ def _harm_statement(phrase: _Phrase) -> Statement:
     return Statement(phrase.text, harm.kind, note, harm.users, phrase.caption, has_column=not harm.lacking)
 
 
-def untested_statement(result: Result) -> Statement | None:
+def untested_statement(cell: DesignCell) -> Statement | None:
     """`not tested`, if some run did not test a step. Its note has the reasons and remedies of the first such run."""
-    steps_by_run = [seed.untested for seed in result.seeds if seed.untested]
+    steps_by_run = [run_cell.untested for run_cell in cell.run_cells if run_cell.untested]
     if not steps_by_run:
         return None
-    text = NOT_TESTED + result.in_runs(len(steps_by_run))
+    text = NOT_TESTED + cell.in_runs(len(steps_by_run))
     return Statement(text, "untested", note=words.untested_note(steps_by_run[0]))
 
 
-def topic_text(result: Result, shown: Shown) -> str:
+def topic_text(cell: DesignCell, topic_harms: TopicHarms) -> str:
     """The phrase on one topic of requests: `no answers in eu for 10 s in 2 of 5 runs`."""
-    wording = result.wording(shown.example.seed)
-    if shown.harm.is_unknown:
-        text = wording.single(shown.harm)
-    elif shown.topic == "outage":
-        text = wording.outages(outage_clauses(result, shown))
+    wording = cell.wording(topic_harms.example.run_cell)
+    if topic_harms.harm.is_unknown:
+        text = wording.single(topic_harms.harm)
+    elif topic_harms.topic == "outage":
+        text = wording.outages(outage_clauses(cell, topic_harms))
     else:
-        text = wording.summed(shown)
-    return text + result.in_runs(shown.runs)
+        text = wording.summed(topic_harms)
+    return text + cell.in_runs(topic_harms.runs)
 
 
-def outage_clauses(result: Result, outage: Shown) -> Sequence[Harm]:
+def outage_clauses(cell: DesignCell, outage: TopicHarms) -> Sequence[Harm]:
     """Which of a cell's one or two times without answers its phrase states.
 
     If nothing failed, or the outage absorbs the failures, it states both:
@@ -167,7 +167,7 @@ def outage_clauses(result: Result, outage: Shown) -> Sequence[Harm]:
     Beside a phrase on the failures, it states the second only if that includes more users or has a longer span:
         `8% fail for 20 s (740 failed); no answers in eu for 10 s`
     """
-    if result.on("failed") is None or result.absorbed_failures:
+    if cell.on("failed") is None or cell.absorbed_failures:
         return outage.clauses
     first, last = outage.clauses[0], outage.clauses[-1]
     has_more_users = set(first.users) < set(last.users)
@@ -175,70 +175,70 @@ def outage_clauses(result: Result, outage: Shown) -> Sequence[Harm]:
     return outage.clauses if has_more_users or has_longer_span else [first]
 
 
-def _phrases_by_topic(result: Result) -> Iterator[_Phrase]:
+def _phrases_by_topic(cell: DesignCell) -> Iterator[_Phrase]:
     """A phrase for each topic of requests, and one for each failed check or loss."""
-    for shown in result.with_own_phrase:
-        if shown.topic in GRAVE:
-            yield from _single_phrases(result, shown, shown.clauses)
+    for topic_harms in cell.with_own_phrase:
+        if topic_harms.topic in GRAVE:
+            yield from _single_phrases(cell, topic_harms, topic_harms.clauses)
             continue
-        text = topic_text(result, shown)
-        harm = shown.harm
-        if shown.topic == "outage" and result.absorbed_failures:
-            text += f" ({_absorbed_count_text(result, shown, result.absorbed_failures)})"
+        text = topic_text(cell, topic_harms)
+        harm = topic_harms.harm
+        if topic_harms.topic == "outage" and cell.absorbed_failures:
+            text += f" ({_absorbed_count_text(cell, topic_harms, cell.absorbed_failures)})"
             # An outage whose requests only waited is of the kind `slow`. This phrase counts failures too, and the kind
             # becomes its statement's aspect, by which views colour it.
             harm = replace(harm, kind="failed")
-        yield _Phrase(text, harm, caption_of(result, shown), None if harm.is_unknown else shown)
+        yield _Phrase(text, harm, caption_of(cell, topic_harms), None if harm.is_unknown else topic_harms)
 
 
-def _absorbed_count_text(result: Result, outage: Shown, failures: Shown) -> str:
+def _absorbed_count_text(cell: DesignCell, outage: TopicHarms, failures: TopicHarms) -> str:
     """`74 failed`; with their runs if these are fewer than the outage's: `74 failed in 2 of 5 runs`."""
     text = failed_text(failures)
     if failures.runs == outage.runs:
         return text
-    return text + result.in_runs(failures.runs)
+    return text + cell.in_runs(failures.runs)
 
 
-def _phrases_by_harm(result: Result) -> Iterator[_Phrase]:
+def _phrases_by_harm(cell: DesignCell) -> Iterator[_Phrase]:
     """A phrase for each harm of a single run. A harm that belongs to two topics is listed once."""
-    (seed,) = result.seeds
+    (run_cell,) = cell.run_cells
     listed: set[Harm] = set()
-    for shown in result.shown:
-        new_harms = [harm for harm in shown.example.harms if harm not in listed]
-        yield from _single_phrases(result, shown, new_harms)
-        listed.update(shown.example.harms)
+    for topic_harms in cell.topics:
+        new_harms = [harm for harm in topic_harms.example.harms if harm not in listed]
+        yield from _single_phrases(cell, topic_harms, new_harms)
+        listed.update(topic_harms.example.harms)
 
     # A time without answers that spans several harms is stored among the sums, and no single harm shows it.
-    outage = result.on("outage")
-    if outage and any(harm.is_total for harm in seed.sums):
-        yield _Phrase(f"together, {topic_text(result, outage)}", outage.harm)
+    outage = cell.on("outage")
+    if outage and any(harm.is_total for harm in run_cell.sums):
+        yield _Phrase(f"together, {topic_text(cell, outage)}", outage.harm)
 
     # Some slow harms belong to no topic, such as those that only cost throughput.
-    for harm in seed.of_kinds("slow"):
+    for harm in run_cell.of_kinds("slow"):
         if harm not in listed:
-            yield _Phrase(result.wording(seed).single(harm), harm)
+            yield _Phrase(cell.wording(run_cell).single(harm), harm)
 
 
-def _single_phrases(result: Result, shown: Shown, harms: Sequence[Harm]) -> Iterator[_Phrase]:
+def _single_phrases(cell: DesignCell, topic_harms: TopicHarms, harms: Sequence[Harm]) -> Iterator[_Phrase]:
     for harm in harms:
-        yield _Phrase(result.wording(shown.example.seed).single(harm) + result.in_runs(shown.runs), harm)
+        yield _Phrase(cell.wording(topic_harms.example.run_cell).single(harm) + cell.in_runs(topic_harms.runs), harm)
 
 
-def _rare_outage(result: Result) -> list[Statement]:
+def _rare_outage(cell: DesignCell) -> list[Statement]:
     """`no answers for everyone for 2 s in 1 of 5 runs`, if a few runs harm users whom the cell's outage spares."""
-    outage = result.on("outage")
+    outage = cell.on("outage")
     if outage is None:
         return []
     harms = [harm for harm in outage.rare_clauses if (harm.length_ms or 0) >= WORST_EXCESS_MS]
     if not harms:
         return []
-    text = result.wording(outage.example.seed).further_outage(median_harm(harms))
-    return [Statement(text + result.in_runs(len(harms)), "cause")]
+    text = cell.wording(outage.example.run_cell).further_outage(median_harm(harms))
+    return [Statement(text + cell.in_runs(len(harms)), "cause")]
 
 
-def _worst_outage(result: Result) -> list[Statement]:
+def _worst_outage(cell: DesignCell) -> list[Statement]:
     """`9 s without answers in the worst run`, if that is far longer than the median."""
-    outage = result.on("outage")
+    outage = cell.on("outage")
     worst = worst_outage(outage) if outage else None
     if worst is None:
         return []
@@ -246,48 +246,52 @@ def _worst_outage(result: Result) -> list[Statement]:
     return [Statement(f"{text}, to the end" if worst.lasts_to_end else text, "cause", has_column=True)]
 
 
-def _worst_failures(result: Result) -> list[Statement]:
+def _worst_failures(cell: DesignCell) -> list[Statement]:
     """`900 failed in the worst run`, if that is far more than the median."""
-    failures = result.on("failed")
+    failures = cell.on("failed")
     most_failed = worst_failures(failures) if failures else None
     if most_failed is None:
         return []
     return [Statement(f"{most_failed:,} failed in the worst run", "cause", has_column=True)]
 
 
-def _worst_losses(result: Result) -> Iterator[Statement]:
+def _worst_losses(cell: DesignCell) -> Iterator[Statement]:
     """`64 records lost in the worst run`, for each loss or doubling of which that has far more than the median."""
-    for shown in result.with_own_phrase:
-        if shown.topic in ("lost", "doubled") and not shown.harm.is_unknown and (worst := worst_loss(shown)):
-            text = f"{result.wording(worst.seed).single(worst.harm)} in the worst run"
+    for topic_harms in cell.with_own_phrase:
+        if (
+            topic_harms.topic in ("lost", "doubled")
+            and not topic_harms.harm.is_unknown
+            and (worst := worst_loss(topic_harms))
+        ):
+            text = f"{cell.wording(worst.run_cell).single(worst.harm)} in the worst run"
             yield Statement(text, "cause", has_column=True)
 
 
-def _prolonged(result: Result) -> list[Statement]:
+def _prolonged(cell: DesignCell) -> list[Statement]:
     """How long the cell's outage went on under later faults. Without that, a short fault would seem to cause it all."""
-    lengths_ms = [length_ms for length_ms in map(_prolonged_ms, result.seeds) if length_ms]
+    lengths_ms = [length_ms for length_ms in map(_prolonged_ms, cell.run_cells) if length_ms]
     if not lengths_ms:
         return []
     text = f"{words.length_text(median(lengths_ms))} of the outage under later faults only"
-    return [Statement(text + result.in_runs(len(lengths_ms)), "cause")]
+    return [Statement(text + cell.in_runs(len(lengths_ms)), "cause")]
 
 
-def _prolonged_ms(seed: Seed) -> float:
+def _prolonged_ms(run_cell: RunCell) -> float:
     return sum(
         ongoing.prolonged_ms
-        for ongoing in seed.impact.ongoing
-        if ongoing.topic == "outage" and ongoing.from_rows == seed.rows and ongoing.row not in seed.rows
+        for ongoing in run_cell.impact.ongoing
+        if ongoing.topic == "outage" and ongoing.from_rows == run_cell.rows and ongoing.row not in run_cell.rows
     )
 
 
-def _ongoing(result: Result) -> list[Statement]:
+def _ongoing(cell: DesignCell) -> list[Statement]:
     """The harms that go on from earlier rows."""
-    seeds = [seed for seed in result.seeds if seed.ongoing]
-    if not seeds:
+    run_cells = [run_cell for run_cell in cell.run_cells if run_cell.ongoing]
+    if not run_cells:
         return []
-    wording = result.wording(seeds[0])
-    texts = [wording.ongoing(harms) + result.in_runs(runs) for runs, harms in median_ongoing(seeds).items()]
-    return [Statement(", and ".join(texts), "ongoing", caption=f"earlier harm goes on{result.in_runs(len(seeds))}")]
+    wording = cell.wording(run_cells[0])
+    texts = [wording.ongoing(harms) + cell.in_runs(runs) for runs, harms in median_ongoing(run_cells).items()]
+    return [Statement(", and ".join(texts), "ongoing", caption=f"earlier harm goes on{cell.in_runs(len(run_cells))}")]
 
 
 def _cause_text(harm: Harm, *, is_beside_outage: bool) -> str:
@@ -309,46 +313,46 @@ def _most_got_error_status(harm: Harm) -> bool:
     return 2 * harm.replied > harm.count
 
 
-def _replies(result: Result) -> list[Statement]:
+def _replies(cell: DesignCell) -> list[Statement]:
     """What HTTP servers replied to the harmed requests of each topic."""
     statements = []
-    for shown in result.shown:
-        reply = shown.harm.reply
-        is_rare = shown.harm.kind == "failed" and not shown.harm.replied  # most runs got another status
-        if reply and shown.topic != "outage" and not is_rare:
-            text = cause_words.reply_text(shown.harm, reply)
+    for topic_harms in cell.topics:
+        reply = topic_harms.harm.reply
+        is_rare = topic_harms.harm.kind == "failed" and not topic_harms.harm.replied  # most runs got another status
+        if reply and topic_harms.topic != "outage" and not is_rare:
+            text = cause_words.reply_text(topic_harms.harm, reply)
             statements.append(Statement(text, "cause", note=cause_words.reply_note(reply)))
     return statements
 
 
-def _exits(result: Result) -> list[Statement]:
+def _exits(cell: DesignCell) -> list[Statement]:
     """The real servers that ended by themselves."""
-    seeds = [seed for seed in result.seeds if seed.exits]
-    if not seeds:
+    run_cells = [run_cell for run_cell in cell.run_cells if run_cell.exits]
+    if not run_cells:
         return []
-    count = median_count(sum(ended.count for ended in seed.exits) for seed in seeds)
-    text = cause_words.exits_text(result.exits, count) + result.in_runs(len(seeds))
-    return [Statement(text, "exit", note=cause_words.exits_note(result.exits), caption=text)]
+    count = median_count(sum(ended.count for ended in run_cell.exits) for run_cell in run_cells)
+    text = cause_words.exits_text(cell.exits, count) + cell.in_runs(len(run_cells))
+    return [Statement(text, "exit", note=cause_words.exits_note(cell.exits), caption=text)]
 
 
-def _first_start_losses(result: Result) -> list[Statement]:
+def _first_start_losses(cell: DesignCell) -> list[Statement]:
     """The files from a server's first start that a loss of power dropped, in the first run that has any.
 
     Its aspect is that of an exit, since both happen to servers and may harm no user.
     """
-    losses_by_run = [seed.first_start_losses for seed in result.seeds if seed.first_start_losses]
+    losses_by_run = [run_cell.first_start_losses for run_cell in cell.run_cells if run_cell.first_start_losses]
     if not losses_by_run:
         return []
     losses = losses_by_run[0]
-    text = f"{cause_words.first_start_text(losses)}{result.in_runs(len(losses_by_run))} (no sync_at_start)"
+    text = f"{cause_words.first_start_text(losses)}{cell.in_runs(len(losses_by_run))} (no sync_at_start)"
     return [Statement(text, "exit", note=cause_words.first_start_note(losses))]
 
 
-def _outage_statement(result: Result, outage: Outage, *, has_length: bool = True) -> Statement:
+def _outage_statement(cell: DesignCell, outage: Outage, *, has_length: bool = True) -> Statement:
     """What the cluster lacked, such as a leader."""
     text = cause_words.outage_text(outage, has_length=has_length)
     if isinstance(outage, MedianOutage):
-        text += result.in_runs(outage.runs)
+        text += cell.in_runs(outage.runs)
     return Statement(text, "outage", has_column=lacks_leader(outage))
 
 
@@ -357,24 +361,24 @@ def lacks_leader(outage: Outage) -> bool:
     return outage.kind == "no_leader" and not outage.stalled_leaders
 
 
-def _problems(result: Result) -> list[Statement]:
+def _problems(cell: DesignCell) -> list[Statement]:
     """Each reason for which the harms of some runs can't be trusted."""
     statements = []
-    runs_by_problem = Counter(_problem(seed.summary) for seed in result.seeds)
+    runs_by_problem = Counter(_problem(run_cell.summary) for run_cell in cell.run_cells)
     for problem, run_count in runs_by_problem.items():
         if problem:
-            text = problem + result.in_runs(run_count)
+            text = problem + cell.in_runs(run_count)
             statements.append(Statement(text, "unknown", caption=text))
     return statements
 
 
-def _failed_by_lag(result: Result) -> list[Statement]:
+def _failed_by_lag(cell: DesignCell) -> list[Statement]:
     """The failures that the machine's lag can explain. The line below the table says when it was late."""
-    counts = [sum(late_time.failed for late_time in seed.machine_late) for seed in result.seeds]
+    counts = [sum(late_time.failed for late_time in run_cell.machine_late) for run_cell in cell.run_cells]
     harmed = [count for count in counts if count]
     if not harmed:
         return []
-    text = f"{median_count(harmed):,} failed{result.in_runs(len(harmed))}, cause unknown"
+    text = f"{median_count(harmed):,} failed{cell.in_runs(len(harmed))}, cause unknown"
     return [Statement(text, "unknown", caption=text)]
 
 

@@ -9,7 +9,7 @@ from math import isclose
 
 from splitbrain.experiments.results.harms.cells.captions import captioned
 from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
-from splitbrain.experiments.results.harms.cells.medians import Shown, median_count
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms, median_count
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
 
@@ -64,9 +64,11 @@ def _are_alike(row: HarmRow, other_row: HarmRow) -> bool:
     for cell, other_cell in zip(row.cells, other_row.cells, strict=True):
         if _kinds(cell) != _kinds(other_cell):
             return False
-        captions = captioned(cell.result) if cell.result else []
-        other_captions = captioned(other_cell.result) if other_cell.result else []
-        if [_form(shown, row) for shown in captions] != [_form(shown, other_row) for shown in other_captions]:
+        captions = captioned(cell.design_cell) if cell.design_cell else []
+        other_captions = captioned(other_cell.design_cell) if other_cell.design_cell else []
+        if [_form(topic_harms, row) for topic_harms in captions] != [
+            _form(topic_harms, other_row) for topic_harms in other_captions
+        ]:
             return False
         if not all(map(_have_close_values, captions, other_captions)):
             return False
@@ -81,24 +83,27 @@ def _kinds(cell: HarmCell) -> list[object]:
     ]
 
 
-def _have_close_values(shown: Shown, other: Shown) -> bool:
-    pairs = zip(_values(shown), _values(other), strict=True)
+def _have_close_values(topic_harms: TopicHarms, other: TopicHarms) -> bool:
+    pairs = zip(_values(topic_harms), _values(other), strict=True)
     return all(isclose(value, other_value, rel_tol=ALIKE) for value, other_value in pairs)
 
 
-def _form(shown: Shown, row: HarmRow) -> object:
+def _form(topic_harms: TopicHarms, row: HarmRow) -> object:
     """A caption without its values. The users at one place correspond to those at another."""
-    harm = shown.harm
+    harm = topic_harms.harm
     is_local = all(group.region in row.places for group in harm.users)
     users = {group._replace(region="") if is_local else group for group in harm.users}
     cause_kind = harm.cause.kind if harm.cause else None
-    return harm.slot, harm.is_total, harm.lasts_to_end, cause_kind, users, shown.runs
+    runs = "all" if topic_harms.is_in_all_runs else topic_harms.runs
+    return harm.slot, harm.is_total, harm.lasts_to_end, cause_kind, users, runs
 
 
-def _values(shown: Shown) -> tuple[float, ...]:
+def _values(topic_harms: TopicHarms) -> tuple[float, ...]:
     """A caption's numbers. Its count is a share of all such harm in its cell, since places differ in their traffic."""
-    harm = shown.harm
-    count = median_count(sum(other.count for other in in_run.seed.of_kinds(harm.kind)) for in_run in shown.by_run)
+    harm = topic_harms.harm
+    count = median_count(
+        sum(other.count for other in in_run.run_cell.of_kinds(harm.kind)) for in_run in topic_harms.by_run
+    )
     return (
         harm.count / max(count, 1),
         harm.throughput_ops_s or 0,

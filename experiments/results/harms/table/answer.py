@@ -1,6 +1,6 @@
 """A design's worst cell in a table of harms, and what remains of that table without requests."""
 
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statements import Statement, untested_statement
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
@@ -11,8 +11,8 @@ _HARMFUL_ASPECTS = STYLES.keys() - {"untested", "undone"}
 
 def has_requests(table: HarmTable) -> bool:
     """Whether any run of the table had users."""
-    results = [cell.result for cell in table.usual.cells if cell.result]
-    return any(seed.impact.users for result in results for seed in result.seeds)
+    design_cells = [cell.design_cell for cell in table.usual.cells if cell.design_cell]
+    return any(run_cell.impact.users for design_cell in design_cells for run_cell in design_cell.run_cells)
 
 
 def worst_cell(table: HarmTable, column: int, *, names_row: bool = False) -> HarmCell:
@@ -40,11 +40,11 @@ def _worst_of_column(table: HarmTable, column: int, *, prefers_grave: bool) -> t
     candidates = []
     for row in (table.usual, *table.rows):
         cell = row.cells[column]
-        if not cell.result:
+        if not cell.design_cell:
             continue
-        if phrase := _worst_phrase(cell, cell.result):
+        if phrase := _worst_phrase(cell, cell.design_cell):
             is_preferred = prefers_grave and phrase.aspect in GRAVE
-            candidates.append((is_preferred, cell.result.typical.severity, row.title, phrase))
+            candidates.append((is_preferred, cell.design_cell.typical.severity, row.title, phrase))
     if not candidates:
         return None
     _, _, title, phrase = max(candidates)
@@ -54,8 +54,8 @@ def _worst_of_column(table: HarmTable, column: int, *, prefers_grave: bool) -> t
 def _first_shortfall(table: HarmTable, column: int) -> Statement | None:
     """What the first cell says whose step was not tested or not done, with its row's title and note in the text."""
     for row in table.rows:
-        result = row.cells[column].result
-        phrase = untested_statement(result) if result else None
+        design_cell = row.cells[column].design_cell
+        phrase = untested_statement(design_cell) if design_cell else None
         if phrase:
             return phrase._replace(text=f"{row.title}: {phrase.text} ({phrase.note})")
         for statement in row.cells[column].statements:
@@ -64,9 +64,9 @@ def _first_shortfall(table: HarmTable, column: int) -> Statement | None:
     return None
 
 
-def _worst_phrase(cell: HarmCell, result: Result) -> Statement | None:
+def _worst_phrase(cell: HarmCell, design_cell: DesignCell) -> Statement | None:
     """The cell's first statement of the kind of its worst harm, or else of any harm; None if it states no harm."""
-    worst_first = result.worst_first
+    worst_first = design_cell.worst_first
     worst_kind = worst_first[0].harm.kind if worst_first else None
     harmful = [statement for statement in cell.statements if statement.aspect in _HARMFUL_ASPECTS]
     return max(harmful, key=lambda statement: statement.aspect == worst_kind, default=None)
@@ -82,7 +82,7 @@ def _without_users(row: HarmRow) -> HarmRow:
     """Without requests, `no harm` would say nothing. The cluster's own times and the checks remain."""
 
     def of_cluster(cell: HarmCell) -> HarmCell:
-        is_usual = cell.result and cell.result.is_usual
+        is_usual = cell.design_cell and cell.design_cell.is_usual
         statements = [statement for statement in cell.statements if statement != NO_HARM]
         if is_usual:
             statements = [statement for statement in statements if statement.aspect != "fine"]

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.commands import command_statements, without_repeated_refusal
 from splitbrain.experiments.results.harms.cells.design_cell import (
-    Result,
+    DesignCell,
 )
 from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.harms.cells.statements import NOT_TESTED, Statement, passed_checks, statements_of
@@ -69,7 +69,7 @@ NONE_LOST = "No write was lost."
 class HarmCell(NamedTuple):
     """What happened to one design under the failure of one row."""
 
-    result: Result | None  # None: the design did not run there
+    design_cell: DesignCell | None  # None: the design did not run there
     statements: tuple[Statement, ...]
 
     @property
@@ -122,7 +122,7 @@ class HarmRow(NamedTuple):
     @property
     def differs(self) -> bool:
         """Whether the cells of some designs read differently."""
-        return len({cell.text for cell in self.cells if cell.result}) > 1
+        return len({cell.text for cell in self.cells if cell.design_cell}) > 1
 
 
 class HarmTable(NamedTuple):
@@ -148,7 +148,9 @@ class HarmTable(NamedTuple):
 
     @property
     def has_several_seeds(self) -> bool:
-        return any(cell.result and len(cell.result.seeds) > 1 for row in self.all_rows for cell in row.cells)
+        return any(
+            cell.design_cell and len(cell.design_cell.run_cells) > 1 for row in self.all_rows for cell in row.cells
+        )
 
     @property
     def summary(self) -> str:
@@ -158,12 +160,14 @@ class HarmTable(NamedTuple):
     @property
     def lag_sentences(self) -> str:
         """When the machine was late, and which usual numbers that leaves open; empty on an idle one."""
-        results = [cell.result for row in self.all_rows for cell in row.cells if cell.result]
-        summaries = {seed.summary.run: seed.summary for result in results for seed in result.seeds}
+        design_cells = [cell.design_cell for row in self.all_rows for cell in row.cells if cell.design_cell]
+        summaries = {
+            run_cell.summary.run: run_cell.summary for design_cell in design_cells for run_cell in design_cell.run_cells
+        }
         by_design = {
-            design: [seed.summary for seed in cell.result.seeds]
+            design: [run_cell.summary for run_cell in cell.design_cell.run_cells]
             for design, cell in zip(self.designs, self.usual.cells, strict=False)
-            if cell.result
+            if cell.design_cell
         }
         return lag_line(list(summaries.values()), by_design)
 
@@ -204,7 +208,7 @@ class HarmTable(NamedTuple):
 
 def plain_row(title: str, texts: Iterable[str]) -> HarmRow:
     """A row that a view adds, with a text for each design."""
-    cells = [HarmCell(result=None, statements=(Statement(text, "fine"),)) for text in texts]
+    cells = [HarmCell(design_cell=None, statements=(Statement(text, "fine"),)) for text in texts]
     return HarmRow((title,), tuple(cells))
 
 
@@ -217,48 +221,52 @@ def untested_count(*tables: HarmTable) -> str:
     for table in tables:
         for row in table.rows:
             for cell in row.cells:
-                if cell.result and cell.result.is_untested:
-                    untested_run_ids.add(frozenset(seed.summary.run for seed in cell.result.seeds))
+                if cell.design_cell and cell.design_cell.is_untested:
+                    untested_run_ids.add(frozenset(run_cell.summary.run for run_cell in cell.design_cell.run_cells))
     if not untested_run_ids:
         return ""
     return f", {counted(len(untested_run_ids), 'case')} {NOT_TESTED}"
 
 
-def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why_not: str = "") -> HarmCell:
+def cell_of(
+    design_cell: DesignCell | None, usual: DesignCell, *, is_whole: bool = False, why_not: str = ""
+) -> HarmCell:
     """The cell of a design under a failure. If it states no harm to users, it says `no harm` or the like.
 
     Args:
         is_whole: the cell has a phrase for each harm, not for each kind.
         why_not: the reason for which there is no result, unless the design only lacks the place.
     """
-    if result is None:
+    if design_cell is None:
         not_run = Statement(
             "not run", "fine", note=why_not or "this design has no such server, link or region", caption="not run"
         )
         return HarmCell(None, (not_run,))
-    return cell_of_result(result, usual, is_whole=is_whole, may_have_grave_harm=False)
+    return cell_of_result(design_cell, usual, is_whole=is_whole, may_have_grave_harm=False)
 
 
-def cell_of_result(result: Result, usual: Result, *, is_whole: bool, may_have_grave_harm: bool) -> HarmCell:
+def cell_of_result(
+    design_cell: DesignCell, usual: DesignCell, *, is_whole: bool, may_have_grave_harm: bool
+) -> HarmCell:
     """The cell of a result that exists. `may_have_grave_harm` keeps it from saying that there was no harm."""
-    statements = statements_of(result, is_whole=is_whole)
-    if _lacks_word_on_users(result, statements):
-        opening = _instead_of_harm(result, usual, may_have_grave_harm=may_have_grave_harm)
+    statements = statements_of(design_cell, is_whole=is_whole)
+    if _lacks_word_on_users(design_cell, statements):
+        opening = _instead_of_harm(design_cell, usual, may_have_grave_harm=may_have_grave_harm)
         if opening:
             statements.insert(0, opening)
-    return HarmCell(result, (*command_statements(result), *without_repeated_refusal(statements, result)))
+    return HarmCell(design_cell, (*command_statements(design_cell), *without_repeated_refusal(statements, design_cell)))
 
 
-def _lacks_word_on_users(result: Result, statements: Sequence[Statement]) -> bool:
+def _lacks_word_on_users(design_cell: DesignCell, statements: Sequence[Statement]) -> bool:
     """Whether a cell's statements leave open how the failure affected users."""
     if not statements:
         return True
-    if not result.typical.impact.users:  # a run without requests can only show what the cluster lacked
+    if not design_cell.typical.impact.users:  # a run without requests can only show what the cluster lacked
         return False
     return all(statement.aspect in ("outage", "exit", "ongoing") for statement in statements)
 
 
-def _instead_of_harm(result: Result, usual: Result, *, may_have_grave_harm: bool) -> Statement | None:
+def _instead_of_harm(design_cell: DesignCell, usual: DesignCell, *, may_have_grave_harm: bool) -> Statement | None:
     """What to say of a failure under which no harm began. It is `no harm` only if the runs show that.
 
     With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states.
@@ -266,62 +274,62 @@ def _instead_of_harm(result: Result, usual: Result, *, may_have_grave_harm: bool
     Returns None if an earlier harm goes on, and the runs can't show that this failure added nothing to it. The cell
     then has only its other statements, such as `earlier outage goes on for 2 s`.
     """
-    if any(seed.summary.lost_clients for seed in result.seeds):
+    if any(run_cell.summary.lost_clients for run_cell in design_cell.run_cells):
         return CLIENTS_LOST
-    step_rows = [seed.impact.rows[number - 1] for seed in result.seeds for number in seed.rows]
+    step_rows = [run_cell.impact.rows[number - 1] for run_cell in design_cell.run_cells for number in run_cell.rows]
     if step_rows and not any(row.has_requests for row in step_rows):
         return NO_REQUESTS
-    if any(seed.machine_late for seed in result.seeds):
+    if any(run_cell.machine_late for run_cell in design_cell.run_cells):
         return SLOWNESS_UNKNOWN
-    ongoing_harms = [harm for seed in result.seeds for harm in seed.ongoing]
+    ongoing_harms = [harm for run_cell in design_cell.run_cells for harm in run_cell.ongoing]
     if ongoing_harms:
         # An earlier outage would hide a new harm, and a harm that outlasts its own fault may be due to this one.
         may_hide_harm = any(harm.topic == "outage" or harm.prolonged_ms for harm in ongoing_harms)
         return None if may_hide_harm or may_have_grave_harm else NO_NEW_HARM
-    if usual.is_broken or any(seed.as_usual for seed in result.seeds):
+    if usual.is_broken or any(run_cell.as_usual for run_cell in design_cell.run_cells):
         return AS_USUAL
     return ALL_ANSWERED if may_have_grave_harm else NO_HARM
 
 
-def start_row(designs: Sequence[Result], *, is_whole: bool = False) -> HarmRow | None:
+def start_row(designs: Sequence[DesignCell], *, is_whole: bool = False) -> HarmRow | None:
     """The row of the requests that failed before each cluster's first answer; None if none did."""
-    if not any(start.shown for start in designs):
+    if not any(start.topics for start in designs):
         return None
     cells = []
     for start in designs:
-        if start.shown:
+        if start.topics:
             cells.append(HarmCell(start, (*statements_of(start, is_whole=is_whole), NOT_READY)))
         else:
             cells.append(HarmCell(start, (NO_HARM,)))
     return HarmRow((START,), tuple(cells))
 
 
-def usual_impact(usual: Result) -> Impact:
+def usual_impact(usual: DesignCell) -> Impact:
     """A design's users, with the medians over its runs of their latencies and throughputs without faults."""
     waits_ms: dict[UserGroup, list[float]] = {}
     rates_ops_s: dict[str, list[float]] = {}
-    lagging_runs = Counter(group for seed in usual.seeds for group in seed.impact.lagging_users)
-    for seed in usual.seeds:
-        for group, wait_ms in seed.impact.usual_waits_ms:
+    lagging_runs = Counter(group for run_cell in usual.run_cells for group in run_cell.impact.lagging_users)
+    for run_cell in usual.run_cells:
+        for group, wait_ms in run_cell.impact.usual_waits_ms:
             waits_ms.setdefault(group, []).append(wait_ms)
-        for workload, rate_ops_s in seed.impact.usual_throughputs_ops_s.items():
+        for workload, rate_ops_s in run_cell.impact.usual_throughputs_ops_s.items():
             rates_ops_s.setdefault(workload, []).append(rate_ops_s)
     return Impact(
-        users=tuple(dict.fromkeys(group for seed in usual.seeds for group in seed.impact.users)),
+        users=tuple(dict.fromkeys(group for run_cell in usual.run_cells for group in run_cell.impact.users)),
         usual_waits_ms=tuple((group, median(by_run)) for group, by_run in waits_ms.items()),
         usual_throughputs_ops_s={workload: median(by_run) for workload, by_run in rates_ops_s.items()},
         lagging_users=tuple(group for group, runs in lagging_runs.items() if 2 * runs >= len(waits_ms[group])),
     )
 
 
-def usual_cell(usual: Result, *, with_checks: bool, is_whole: bool = False) -> HarmCell:
+def usual_cell(usual: DesignCell, *, with_checks: bool, is_whole: bool = False) -> HarmCell:
     """The cell of a design without faults: its latencies, its throughput, and what is wrong even then."""
     impact = usual_impact(usual)
     statements = [Statement(text, "waits", has_column=True) for text in words.usual_wait_texts(impact)]
     statements += [Statement(text, "throughput", has_column=True) for text in words.usual_throughput_texts(impact)]
     statements += statements_of(usual, is_whole=is_whole)
     if with_checks:
-        statements += passed_checks([seed.summary for seed in usual.seeds])
+        statements += passed_checks([run_cell.summary for run_cell in usual.run_cells])
     if not statements:
         text = "not seen before the first fault" if impact.users else "no requests"
         statements.append(Statement(text, "fine"))

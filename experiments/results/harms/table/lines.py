@@ -12,7 +12,7 @@ from rich.text import Text
 from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.captions import captioned, has_failure_total
 from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statements import Statement
 from splitbrain.experiments.results.harms.table.alike_places import NOT_DRAWN, joined_places, without_harmless_places
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
@@ -131,7 +131,7 @@ def _has_uncaptioned_failures(rows: Sequence[HarmRow]) -> bool:
     """Whether any cell has more failures than a caption states, so that their total follows it in brackets."""
     for row in rows:
         for cell in row.cells:
-            if cell.result and has_failure_total(cell.result):
+            if cell.design_cell and has_failure_total(cell.design_cell):
                 return True
     return False
 
@@ -157,9 +157,9 @@ def _failure_rows(rows: Sequence[HarmRow], strips: "RowStrips", notes: Footnotes
 
 def _entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
     """A cell's strip and caption, and below them what no strip shows. A cell without a strip keeps its words."""
-    if not (cell.result and marks.strip()):
+    if not (cell.design_cell and marks.strip()):
         return _Entry(statements=cell.statements)
-    statements = _with_cause_as_note(cell.statements, cell.result, notes)
+    statements = _with_cause_as_note(cell.statements, cell.design_cell, notes)
     caption = cell._replace(statements=statements).caption
     if not caption:
         caption = next((statement.text for statement in statements if statement.aspect == "fine"), "")
@@ -168,9 +168,13 @@ def _entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
     return _Entry(marks, "; ".join(filter(None, (*outcomes, caption))), below)
 
 
-def _with_cause_as_note(statements: tuple[Statement, ...], result: Result, notes: Footnotes) -> tuple[Statement, ...]:
+def _with_cause_as_note(
+    statements: tuple[Statement, ...], design_cell: DesignCell, notes: Footnotes
+) -> tuple[Statement, ...]:
     """If the worst harm is a failure or a total outage, its caption gets a footnote with its cause."""
-    worst = next((shown.harm for shown in captioned(result) if result.is_common(shown)), None)
+    worst = next(
+        (topic_harms.harm for topic_harms in captioned(design_cell) if design_cell.is_common(topic_harms)), None
+    )
     if worst is None or worst.cause is None or not (worst.kind == "failed" or worst.is_total):
         return statements
     is_of_worst = [bool(statement.caption) and statement.users == worst.users for statement in statements]

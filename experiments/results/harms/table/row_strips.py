@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.harms.cells.run_cell import Seed
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.evidence.classes import is_during
 from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestRows
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
@@ -55,8 +55,8 @@ def row_strips(rows: Sequence[HarmRow], steps: int) -> RowStrips:
         strips = []
         for cell, times in zip(row.cells, row_times, strict=True):
             strip = ""
-            if cell.result and times:
-                strip, strip_meanings = _marks(cell.result.typical, times, length_ns, steps)
+            if cell.design_cell and times:
+                strip, strip_meanings = _marks(cell.design_cell.typical, times, length_ns, steps)
                 meanings |= strip_meanings
             strips.append(strip)
         strips_by_row.append(strips)
@@ -65,10 +65,10 @@ def row_strips(rows: Sequence[HarmRow], steps: int) -> RowStrips:
     return RowStrips(strips_by_row, lengths_ns, keys_of(all_marks, meanings))
 
 
-def drawn_spans(seed: Seed, faults: Sequence[FaultSpan]) -> list[Span]:
+def drawn_spans(run_cell: RunCell, faults: Sequence[FaultSpan]) -> list[Span]:
     """The time of each fault, as a cell's chart marks it. One that gave commands lasts until the last has ended."""
     ends_ns: dict[str, int] = {}
-    for command in seed.commands:
+    for command in run_cell.commands:
         ends_ns[command.label] = max(ends_ns.get(command.label, 0), command.ended_ns)
     return [Span(fault.span.begin_ns, ends_ns.get(fault.label, fault.span.end_ns)) for fault in faults]
 
@@ -80,15 +80,15 @@ def _common_length_ns(cells: Sequence[_Times]) -> int:
     return max((cell.harms_ns for cell in cells if cell.harms_ns <= 2 * least_ns), default=0)
 
 
-def _marks(seed: Seed, times: _Times, length_ns: int, steps: int) -> tuple[str, set[str]]:
+def _marks(run_cell: RunCell, times: _Times, length_ns: int, steps: int) -> tuple[str, set[str]]:
     """The strip of one cell, and what the heights of its marks mean."""
-    evidence = stored_evidence(Path(seed.summary.dir))
+    evidence = stored_evidence(Path(run_cell.summary.dir))
     if evidence is None:
         return "", set()
-    drawn = Evidence(evidence.facts, _drawn_requests(evidence, seed, times))
-    series = series_in(drawn, seed.impact, steps, Span(times.begin_ns, times.begin_ns + length_ns))
-    harms = tuple(harm for harm in seed.impact.harms if seed.mentions(harm))
-    marks, meanings = marks_of(series, replace(seed.impact, harms=harms))
+    drawn = Evidence(evidence.facts, _drawn_requests(evidence, run_cell, times))
+    series = series_in(drawn, run_cell.impact, steps, Span(times.begin_ns, times.begin_ns + length_ns))
+    harms = tuple(harm for harm in run_cell.impact.harms if run_cell.mentions(harm))
+    marks, meanings = marks_of(series, replace(run_cell.impact, harms=harms))
     is_healed_in_row = 0 < times.faults_ns < times.row_ns
     if not marks.strip() or not is_healed_in_row:
         return f"{marks} ", meanings
@@ -96,7 +96,7 @@ def _marks(seed: Seed, times: _Times, length_ns: int, steps: int) -> tuple[str, 
     return marks[:heal_index] + HEAL + marks[heal_index:], meanings
 
 
-def _drawn_requests(evidence: Evidence, seed: Seed, times: _Times) -> RequestRows:
+def _drawn_requests(evidence: Evidence, run_cell: RunCell, times: _Times) -> RequestRows:
     """The requests that a cell's strip draws, which are those that no other row explains."""
     rows = evidence.rows
     begin_ns = times.begin_ns
@@ -104,10 +104,10 @@ def _drawn_requests(evidence: Evidence, seed: Seed, times: _Times) -> RequestRow
     if row_end_ns < evidence.facts.span.end_ns:
         # After the cell's harms, a request that is still open at the end of the row may suffer from the next fault.
         rows = rows.where((rows.due_ns < begin_ns + times.harms_ns) | (rows.ended_ns < row_end_ns))
-    rows = rows.where(~_is_of_other_rows(rows, seed))
+    rows = rows.where(~_is_of_other_rows(rows, run_cell))
 
     due_ns = rows.due_ns
-    if seed.of_kinds("failed"):
+    if run_cell.of_kinds("failed"):
         # A failed request that was in flight as the fault began is drawn with that fault, not in the row before it.
         has_failed = rows.answered < rows.sizes
         was_in_flight = (rows.due_ns < begin_ns) & (begin_ns <= rows.ended_ns)
@@ -115,13 +115,13 @@ def _drawn_requests(evidence: Evidence, seed: Seed, times: _Times) -> RequestRow
     return rows._replace(due_ns=due_ns).where(due_ns.argsort(kind="stable"))
 
 
-def _is_of_other_rows(rows: RequestRows, seed: Seed) -> Mask:
+def _is_of_other_rows(rows: RequestRows, run_cell: RunCell) -> Mask:
     """The requests during harms that a cell does not mention, as between the repetitions of its step."""
     during_others, during_mentioned = np.zeros((2, len(rows.sizes)), bool)
-    for harm in seed.impact.harms:
+    for harm in run_cell.impact.harms:
         if harm.kind in GRAVE:
             continue
-        if seed.mentions(harm):
+        if run_cell.mentions(harm):
             during_mentioned |= is_during(harm, rows)
         else:
             during_others |= is_during(harm, rows)
@@ -130,19 +130,19 @@ def _is_of_other_rows(rows: RequestRows, seed: Seed) -> Mask:
 
 def _times(cell: HarmCell) -> _Times | None:
     """The times of a cell's typical run; None if the cell gets no strip."""
-    if cell.result is None or cell.result.shows_nothing:
+    if cell.design_cell is None or cell.design_cell.shows_nothing:
         return None
-    seed = cell.result.typical
-    if (evidence := stored_evidence(Path(seed.summary.dir))) is None:
+    run_cell = cell.design_cell.typical
+    if (evidence := stored_evidence(Path(run_cell.summary.dir))) is None:
         return None
     measured = evidence.facts.span
     turns = evidence.facts.turns
-    faults = [fault for row in seed.rows for fault in turns.faults_of(row)]
-    fault_spans = sorted(drawn_spans(seed, faults)) or [measured]
+    faults = [fault for row in run_cell.rows for fault in turns.faults_of(row)]
+    fault_spans = sorted(drawn_spans(run_cell, faults)) or [measured]
     begin_ns = max(fault_spans[0].begin_ns, measured.begin_ns)
     healed_ns = max(span.end_ns for span in fault_spans)
-    recovered_ns = max((round(end_ms * 1e6) for harm in seed.harms for _, end_ms in harm.spans_ms), default=0)
-    turns_end_ns = max((turn.span.end_ns for turn in turns.all if turn.row in seed.rows), default=measured.end_ns)
+    recovered_ns = max((round(end_ms * 1e6) for harm in run_cell.harms for _, end_ms in harm.spans_ms), default=0)
+    turns_end_ns = max((turn.span.end_ns for turn in turns.all if turn.row in run_cell.rows), default=measured.end_ns)
     row_end_ns = min(measured.end_ns, max(turns_end_ns, recovered_ns))
 
     def length_until_ns(at_ns: int) -> int:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.experiments.results.harms.cells.commands import without_repeated_refusal
 from splitbrain.experiments.results.harms.cells.design_cell import (
-    Result,
+    DesignCell,
     at_the_end,
     at_the_start,
     before_faults,
@@ -51,8 +51,8 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     """
     columns = list(designs.values())
     all_runs = [run for runs in columns for run in runs]
-    usual_results = [before_faults(runs) for runs in columns]
-    usual_cells = [usual_cell(usual, with_checks=False, is_whole=is_whole) for usual in usual_results]
+    usual_design_cells = [before_faults(runs) for runs in columns]
+    usual_cells = [usual_cell(usual, with_checks=False, is_whole=is_whole) for usual in usual_design_cells]
 
     # If every run can hide a loss, the line below the table says so for all cells.
     all_may_hide = all(hides_losses(run) for run in all_runs)
@@ -64,7 +64,7 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     return HarmTable(
         designs=tuple(designs),
         usual=HarmRow((CALM,), tuple(usual_cells)),
-        rows=tuple(_step_rows(columns, usual_results, is_whole=is_whole)),
+        rows=tuple(_step_rows(columns, usual_design_cells, is_whole=is_whole)),
         checks=HarmRow((CHECKS,), tuple(checks_cells)) if has_checks else None,
         start=start_row([at_the_start(runs) for runs in columns], is_whole=is_whole),
         loss_proof=loss_proof_of(all_runs),
@@ -73,13 +73,13 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
 
 
 def _step_rows(
-    columns: Sequence[Sequence[Run]], usual_results: Sequence[Result], *, is_whole: bool
+    columns: Sequence[Sequence[Run]], usual_cells: Sequence[DesignCell], *, is_whole: bool
 ) -> Iterator[HarmRow]:
     """A row for each step of the schedules, or a single row for all steps if they are too many."""
 
-    def cells_of(results: Sequence[Result]) -> tuple[HarmCell, ...]:
-        designs = zip(results, usual_results, strict=True)
-        return tuple(_step_cell(result, usual, is_whole=is_whole) for result, usual in designs)
+    def cells_of(design_cells: Sequence[DesignCell]) -> tuple[HarmCell, ...]:
+        designs = zip(design_cells, usual_cells, strict=True)
+        return tuple(_step_cell(design_cell, usual, is_whole=is_whole) for design_cell, usual in designs)
 
     all_runs = [run for runs in columns for run in runs]
     matches = matched_rows(all_runs)  # each has one step as it appears in every run
@@ -87,9 +87,9 @@ def _step_rows(
         yield HarmRow((FAULTS,), cells_of([under_all_steps(runs) for runs in columns]))
         return
 
-    results_without_step = [without_step(runs) for runs in columns]
-    if any(result.worst_first for result in results_without_step):
-        yield HarmRow((BEYOND_CALM,), cells_of(results_without_step))
+    cells_without_step = [without_step(runs) for runs in columns]
+    if any(design_cell.worst_first for design_cell in cells_without_step):
+        yield HarmRow((BEYOND_CALM,), cells_of(cells_without_step))
 
     design_of_run = [design for design, runs in enumerate(columns) for _ in runs]
     for match, title in zip(matches, titles_of(matches), strict=True):
@@ -108,20 +108,20 @@ def _lacks_step_rows(summary: Summary) -> bool:
     return impact is not None and impact.disturbed_from_ms is not None and not impact.rows
 
 
-def _step_cell(result: Result, usual: Result, *, is_whole: bool) -> HarmCell:
+def _step_cell(design_cell: DesignCell, usual: DesignCell, *, is_whole: bool) -> HarmCell:
     """The cell of a design in the row of a step."""
-    if result.lacks_step:
-        return HarmCell(result, tuple(statements_of(result)) or (NO_STEP,))
+    if design_cell.lacks_step:
+        return HarmCell(design_cell, tuple(statements_of(design_cell)) or (NO_STEP,))
     # A failed check or a loss may come from any step, so then no step's cell may say that there was no harm.
-    harms_of_all_steps = (harm for seed in result.seeds for harm in seed.impact.harms)
+    harms_of_all_steps = (harm for run_cell in design_cell.run_cells for harm in run_cell.impact.harms)
     has_grave_harm = any(is_grave(harm) for harm in harms_of_all_steps)
-    cell = cell_of_result(result, usual, is_whole=is_whole, may_have_grave_harm=has_grave_harm)
-    return cell._replace(statements=(*cell.statements, *_lost_later(result)))
+    cell = cell_of_result(design_cell, usual, is_whole=is_whole, may_have_grave_harm=has_grave_harm)
+    return cell._replace(statements=(*cell.statements, *_lost_later(design_cell)))
 
 
-def _lost_later(result: Result) -> Iterator[Statement]:
-    for loss, runs in result.lost_later.values():
-        yield Statement(lost_later_text(loss) + result.in_runs(runs), "lost", has_column=True)
+def _lost_later(design_cell: DesignCell) -> Iterator[Statement]:
+    for loss, runs in design_cell.lost_later.values():
+        yield Statement(lost_later_text(loss) + design_cell.in_runs(runs), "lost", has_column=True)
 
 
 def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, states_records: bool) -> HarmCell:
@@ -133,11 +133,11 @@ def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, states_record
         says_no_loss_found: add `no loss found` if final reads found none, but later writes may have covered one.
         states_records: some design has lost records, so silence on them would read as none.
     """
-    result = at_the_end(runs)
+    design_cell = at_the_end(runs)
     # The row without faults already states a run's problems, so they are not repeated. A cause stays with its harm.
     already_stated = statements_of(before_faults(runs))
     statements = []
-    for statement in statements_of(result):
+    for statement in statements_of(design_cell):
         if statement.aspect == "cause" or statement not in already_stated:
             statements.append(statement)
     if states_records and not any(map(counts_lost_records, runs)):
@@ -145,9 +145,11 @@ def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, states_record
     statements += passed_checks([summary for _, summary in runs])
 
     if has_all_writes(runs):
-        states_loss = any(shown.harm.kind == "lost" and not shown.harm.is_unknown for shown in result.shown)
+        states_loss = any(
+            topic_harms.harm.kind == "lost" and not topic_harms.harm.is_unknown for topic_harms in design_cell.topics
+        )
         if not states_loss:
             statements.append(NO_WRITE_LOST)
     elif says_no_loss_found and all(hides_losses(run) or has_all_writes([run]) for run in runs):
         statements.append(NO_LOSS_FOUND)
-    return HarmCell(result, tuple(without_repeated_refusal(statements, result)))
+    return HarmCell(design_cell, tuple(without_repeated_refusal(statements, design_cell)))

@@ -20,7 +20,7 @@ from splitbrain.experiments.define.spec.parts import ChosenSystem, settings_with
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.setting_text import duration_text, unit_of, value_text
 from splitbrain.experiments.measure.workloads import WORKLOADS
-from splitbrain.experiments.results.harms.cells.design_cell import Result
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.store.harms import Cause, Outage
 
 ATTEMPTS = 3  # of a caller that retries; the first waits for a quarter of the timeout, and the second for half
@@ -44,11 +44,11 @@ class SettingChange(NamedTuple):
     is_own_time: bool = False  # whether it halves a time of a user's class, which declares no alternatives
 
 
-def changes_for(file: ExperimentFile, result: Result) -> list[SettingChange]:
+def changes_for(file: ExperimentFile, cell: DesignCell) -> list[SettingChange]:
     """The changes that concern a result's harms. First come those for the worst harm, its cause, and its service."""
-    harms = [shown.harm for shown in result.worst_first]
+    harms = [topic_harms.harm for topic_harms in cell.worst_first]
     causes: list[Cause | Outage] = [harm.cause for harm in harms if harm.cause]
-    causes += result.typical.outages
+    causes += cell.typical.outages
 
     def relevance(change: SettingChange) -> tuple[int, bool]:
         """How many of three strong signs speak for a change, and, to break ties, whether it concerns any harm."""

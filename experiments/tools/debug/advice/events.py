@@ -7,7 +7,7 @@ from typing import NamedTuple
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.harms.cells import cause_words, words
-from splitbrain.experiments.results.harms.cells.medians import Shown
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.evidence.gather import Evidence, evidence_of
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.store import open_run
@@ -30,7 +30,7 @@ class Event(NamedTuple):
     text: str
 
 
-def events_of(shown: Shown, behind_losses: Collection[str] = ()) -> list[Event]:
+def events_of(topic_harms: TopicHarms, behind_losses: Collection[str] = ()) -> list[Event]:
     """The faults, the outage and the requests around a harm, in order of time.
 
     The run's folder must still exist. Raises StoreError.
@@ -38,8 +38,8 @@ def events_of(shown: Shown, behind_losses: Collection[str] = ()) -> list[Event]:
     Args:
         behind_losses: the labels of the faults that are known to lose writes, if any.
     """
-    harm = shown.example.harm
-    _, summary = shown.example.seed.run
+    harm = topic_harms.example.harm
+    _, summary = topic_harms.example.run_cell.run
     run = open_run(Path(summary.dir))
     recording = recording_of(run)
     begin_ms, end_ms = _extent_ms(harm) if harm.spans_ms else (0, run.plan.duration_ns / 1e6)
@@ -51,7 +51,7 @@ def events_of(shown: Shown, behind_losses: Collection[str] = ()) -> list[Event]:
             faults = _faults_behind(summary.effects.faults, begin_ms, end_ms)
         for fault in faults:
             events += _of_fault(fault, recording.duration_ns)
-    outages = [outage for outage in shown.example.seed.outages if _overlaps(outage, begin_ms, end_ms)]
+    outages = [outage for outage in topic_harms.example.run_cell.outages if _overlaps(outage, begin_ms, end_ms)]
     if outages:
         # The outage that caused the harm explains it best, and otherwise the longest does.
         closest = max(outages, key=lambda outage: (outage.cause == harm.cause, outage.length_ms))

@@ -40,5 +40,5 @@ class Reruns:
         for index, ended in run_batch(batch, lambda *_: None):
             if not isinstance(ended, Exception) and ended.summary.interrupted:
                 raise KeyboardInterrupt
-            runs[index] = ended if isinstance(ended, Exception) else (ended.plan, ended.summary)
+            runs[index] = ended if isinstance(ended, Exception) else Run(ended.plan, ended.summary)
         return [runs[index] for index in range(len(plans))]

@@ -16,7 +16,13 @@ from splitbrain.experiments.compare.answer.outcome import Outcome, SideVerdict, 
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.users.measures import DOWNTIME, FAILOVER, FINAL_OUTAGE, OUTCOMES, SERVED, STALE
-from splitbrain.experiments.results.harms.cells.design_cell import Aspect, Result, before_faults, whole, without_faults
+from splitbrain.experiments.results.harms.cells.design_cell import (
+    Aspect,
+    DesignCell,
+    before_faults,
+    whole,
+    without_faults,
+)
 from splitbrain.experiments.results.harms.runs import against_calm
 from splitbrain.experiments.results.store import Summary, open_run
 from splitbrain.experiments.results.store.harms import Impact
@@ -33,8 +39,8 @@ MOST_CHANGES = 8  # the limit if a user's class has many times, since each of th
 class MeasuredDesign(NamedTuple):
     """A design over the seeds."""
 
-    faulty: Result  # what the faults added
-    usual: Result  # without faults
+    faulty: DesignCell  # what the faults added
+    usual: DesignCell  # without faults
     summaries: tuple[Summary, ...]  # of all its runs, as they are stored
 
     @property
@@ -79,7 +85,7 @@ class Advice(NamedTuple):
     trials: tuple[Trial, ...]  # see `_by_outcome`
 
 
-def advice_for(design: Design, result: Result, reruns: Reruns) -> Advice | None:
+def advice_for(design: Design, cell: DesignCell, reruns: Reruns) -> Advice | None:
     """Try the changes that concern a result's harms. None if a run of the unchanged design ends with an error."""
     assert design.plans  # or `design_in` would not have returned it
     seeds = tuple(design.plan.seed + number for number in range(SEEDS))
@@ -91,7 +97,7 @@ def advice_for(design: Design, result: Result, reruns: Reruns) -> Advice | None:
         measured = measure(plans, seeds, reruns, f"with {values_text(values)}")
         return _trial(values, unchanged, measured) if measured else Trial(values)
 
-    changes = changes_for(design.file, result)
+    changes = changes_for(design.file, cell)
     own_time_count = sum(change.is_own_time for change in changes)
     most_trials = min(MOST_CHANGES, max(CHANGES, own_time_count + 1))
     trials: list[Trial] = []
@@ -136,7 +142,7 @@ def _trial(values: Mapping[str, str], unchanged: MeasuredDesign, changed: Measur
     sides = [unchanged.side("the unchanged design"), changed.side("this")]
     comparison = compare_sides(sides, with_shift=False, brief=True)
     (verdict,) = verdicts_of(comparison)
-    harm_kinds: list[Aspect] = [shown.harm.kind for shown in unchanged.faulty.worst_first]
+    harm_kinds: list[Aspect] = [topic_harms.harm.kind for topic_harms in unchanged.faulty.worst_first]
     harm_kinds.append("outage")
     gained_kinds = {_kind_of(gain, has_failures="failed" in harm_kinds) for gain in verdict.gains}
     better_in = tuple(kind for kind in dict.fromkeys(harm_kinds) if kind in gained_kinds)
@@ -163,7 +169,7 @@ def _combined(trials: Sequence[Trial]) -> dict[str, str] | None:
 
     None if there are no such two, or if one change alone leaves no harm.
     """
-    if any(trial.is_offered and trial.measured and not trial.measured.faulty.shown for trial in trials):
+    if any(trial.is_offered and trial.measured and not trial.measured.faulty.topics for trial in trials):
         return None
     usable = [trial for trial in trials if trial.is_offered or trial.is_neutral]
     for first, second in combinations(usable, 2):

@@ -92,10 +92,10 @@ def _losses(run: Run, without: Run) -> Iterator[Difference]:
 def _losses_by_name(run: Run) -> dict[str, Harm]:
     """The losses that the end of a run's table states, by names such as `lost writes`. A proven one hides a doubt."""
     losses: dict[str, Harm] = {}
-    for shown in at_the_end([run]).with_own_phrase:
-        if shown.topic == "lost":
-            fate = "overwritten" if shown.harm.is_overwritten else "lost"
-            losses.setdefault(f"{fate} {shown.harm.item}s", shown.harm)
+    for topic_harms in at_the_end([run]).with_own_phrase:
+        if topic_harms.topic == "lost":
+            fate = "overwritten" if topic_harms.harm.is_overwritten else "lost"
+            losses.setdefault(f"{fate} {topic_harms.harm.item}s", topic_harms.harm)
     return losses
 
 

@@ -89,13 +89,13 @@ class _Runs:
         plan = msgspec.structs.replace(self.plan, chaos=without_all(self.plan.chaos, places))
         for known, summary in self.done:
             if known.chaos == plan.chaos:
-                return known, summary
+                return Run(known, summary)
         self.watch(label or f"without {self._text_of(places)}")
         summary = execute(plan, self.folder, group="why", watch=lambda _: None).summary
         if summary.interrupted:
             raise KeyboardInterrupt
-        self.done.append((plan, summary))
-        return plan, summary
+        self.done.append(Run(plan, summary))
+        return Run(plan, summary)
 
     def without_any(self) -> Run:
         """The run without faults."""

@@ -63,7 +63,7 @@ def _outcome(stored: Sequence[StoredRun]) -> Child:
     # The harms of an earlier release's run take reading its whole history.
     if not all(run.summary and run.summary.impact for run in stored):
         return NO_OUTCOME
-    table = _table(against_calm((run.plan, run.summary) for run in map(with_users, stored) if run.summary))
+    table = _table(against_calm(Run(run.plan, run.summary) for run in map(with_users, stored) if run.summary))
     return [*_verdict(stored), *(h("p", text) for text in (*_worst_harms(table), table.sampled) if text)] or NO_OUTCOME
 
 
@@ -92,7 +92,7 @@ def _table(runs: Sequence[Run]) -> HarmTable:
     names = short_names(plan for plan, _ in runs)
     variants: dict[str, list[Run]] = {}
     for plan, summary in runs:
-        variants.setdefault(names[point_name(plan)], []).append((plan, summary))
+        variants.setdefault(names[point_name(plan)], []).append(Run(plan, summary))
     return table_by_fault(variants)
 
 
