@@ -17,7 +17,7 @@ from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestColumns
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.results import overview
@@ -70,7 +70,7 @@ def with_timeline(run, served=None, **changes):
     )
     folder = Path(tempfile.mkdtemp(dir=run.path.parent.parent))
     write_evidence(
-        folder, Evidence(facts, RequestRows(*np.array(rows, np.int64).T.copy(), np.zeros(len(rows), np.int64)))
+        folder, Evidence(facts, RequestColumns(*np.array(rows, np.int64).T.copy(), np.zeros(len(rows), np.int64)))
     )
     harms = tuple(
         Harm(kind="failed", users=(user,), share=1, length_ms=1, spans_ms=((0, 1),), cause=None, count=10)

@@ -57,23 +57,23 @@ def _with_margin(evidence: Evidence, lag: Lag) -> Evidence:
     """The evidence in which every request has the run's margin as its lag, unless their own lags are known."""
     if lag.is_by_request:
         return evidence
-    lag_ns = np.minimum(evidence.rows.waits_ns, lag.margin_ms * 1e6).astype(np.int64)
-    return evidence._replace(rows=evidence.rows._replace(lag_ns=lag_ns))
+    lag_ns = np.minimum(evidence.requests.waits_ns, lag.margin_ms * 1e6).astype(np.int64)
+    return evidence._replace(requests=evidence.requests._replace(lag_ns=lag_ns))
 
 
 def _classified(evidence: Evidence) -> Table:
     facts = evidence.facts
     classes = classify(evidence)
     requests, refused = {}, {}
-    for index in np.unique(evidence.rows.users).tolist():
+    for index in np.unique(evidence.requests.users).tolist():
         group = Group(*facts.users[index])
-        rows = evidence.rows.users == index
+        is_of_group = evidence.requests.users == index
         recorded = _requests(evidence, index)
-        answered = classes.answered[rows] > 0
-        stale = classes.stale[rows].astype(np.int32)
+        answered = classes.answered[is_of_group] > 0
+        stale = classes.stale[is_of_group].astype(np.int32)
         requests[group] = recorded._replace(answered=answered, served=recorded.served & answered, stale=stale)
-        if classes.refused[rows].any():
-            refused[group] = classes.refused[rows] > 0
+        if classes.refused[is_of_group].any():
+            refused[group] = classes.refused[is_of_group] > 0
     faults = [fault for fault in facts.faults if fault.step != LOAD_CHANGE]
     return Table(facts.span, faults, requests, facts.closed_loops, facts.step_ns, refused)
 
@@ -95,15 +95,15 @@ def tables_of(
 
 
 def _requests(evidence: Evidence, index: int) -> Requests:
-    rows = evidence.rows.where(evidence.rows.users == index)
-    answered = rows.answered > 0
+    requests = evidence.requests.where(evidence.requests.users == index)
+    answered = requests.answered > 0
     return Requests(
-        due_ns=rows.due_ns,
-        ended_ns=rows.ended_ns,
-        sizes=rows.sizes.astype(np.int32),
+        due_ns=requests.due_ns,
+        ended_ns=requests.ended_ns,
+        sizes=requests.sizes.astype(np.int32),
         answered=answered,
-        served=answered & (rows.late == 0),
-        stale=rows.stale.astype(np.int32),
+        served=answered & (requests.late == 0),
+        stale=requests.stale.astype(np.int32),
         outcomes=np.where(answered, OK, UNKNOWN).astype(np.int8),
-        errors=np.array(evidence.facts.errors, object)[rows.errors],
+        errors=np.array(evidence.facts.errors, object)[requests.errors],
     )

@@ -35,48 +35,48 @@ class Calm(NamedTuple):
 
 
 class _Periods(NamedTuple):
-    """For each period, which rows of requests are in it."""
+    """For each period, which requests are in it."""
 
     is_start: Mask
     is_usual: Mask
     is_disturbed: Mask
 
 
-def calm_of(run: Evidence) -> Calm:
-    impact = impact_of(run)
-    return Calm(run, (*impact.usual_harms, *impact.harms), impact.all_sums)
+def calm_of(evidence: Evidence) -> Calm:
+    impact = impact_of(evidence)
+    return Calm(evidence, (*impact.usual_harms, *impact.harms), impact.all_sums)
 
 
-def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
+def impact_of(evidence: Evidence, calm: Calm | None = None) -> Impact:
     """The harms of a run, except its failed checks, which `checks.py` adds."""
-    run = _without_start_outages(run)
-    baseline = baseline_of(run, calm.evidence if calm else None)
-    impact = _harms_of_requests(run, baseline, calm)
-    impact = _with_losses(impact, run.facts, has_calm=calm is not None)
-    impact = _with_facts(impact, run, baseline, calm)
-    if not run.rows.lag_ns.any():
+    evidence = _without_start_outages(evidence)
+    baseline = baseline_of(evidence, calm.evidence if calm else None)
+    impact = _harms_of_requests(evidence, baseline, calm)
+    impact = _with_losses(impact, evidence.facts, has_calm=calm is not None)
+    impact = _with_facts(impact, evidence, baseline, calm)
+    if not evidence.requests.lag_ns.any():
         return impact
     from splitbrain.experiments.results.harms.search import machine_lag  # lazy: only hosts on Ray lag
 
     best_waits_ms = dict(_median_waits_ms(machine_lag.without_lag(baseline.usual)))
-    impact = machine_lag.with_lateness(impact, run)
+    impact = machine_lag.with_lateness(impact, evidence)
     lagging = machine_lag.lagging_users(impact.usual_waits_ms, best_waits_ms, is_late=bool(impact.machine_late))
     return replace(impact, lagging_users=lagging)
 
 
-def _harms_of_requests(run: Evidence, baseline: Baseline, calm: Calm | None) -> Impact:
+def _harms_of_requests(evidence: Evidence, baseline: Baseline, calm: Calm | None) -> Impact:
     """Searches each of the three periods, and gathers their harms in one impact."""
-    periods = _periods(run, has_calm=calm is not None)
+    periods = _periods(evidence, has_calm=calm is not None)
     if calm:
         usual = Impact(usual_harms=calm.harms, sums=HarmSums(usual=calm.sums))
     else:
-        usual = _undisturbed_harms(run, baseline, periods.is_usual)
-    start = _undisturbed_harms(run, baseline, periods.is_start)
+        usual = _undisturbed_harms(evidence, baseline, periods.is_usual)
+    start = _undisturbed_harms(evidence, baseline, periods.is_start)
     disturbed = Impact()
-    if run.facts.faults or calm:
+    if evidence.facts.faults or calm:
         from splitbrain.experiments.results.harms.periods import disturbed_harms  # lazy: only runs with faults need it
 
-        disturbed = disturbed_harms(run, baseline, periods.is_disturbed)
+        disturbed = disturbed_harms(evidence, baseline, periods.is_disturbed)
     return replace(
         disturbed,
         usual_harms=usual.usual_harms,
@@ -86,12 +86,12 @@ def _harms_of_requests(run: Evidence, baseline: Baseline, calm: Calm | None) -> 
     )
 
 
-def _periods(run: Evidence, *, has_calm: bool) -> _Periods:
-    measured, due_ns = run.facts.span, run.rows.due_ns
+def _periods(evidence: Evidence, *, has_calm: bool) -> _Periods:
+    measured, due_ns = evidence.facts.span, evidence.requests.due_ns
     is_measured = (measured.begin_ns <= due_ns) & (due_ns < measured.end_ns)
-    is_start = is_measured & _is_of_start(run)
+    is_start = is_measured & _is_of_start(evidence)
     is_after_start = is_measured & ~is_start
-    is_usual = np.zeros_like(is_measured) if has_calm else is_after_start & run.ended_undisturbed()
+    is_usual = np.zeros_like(is_measured) if has_calm else is_after_start & evidence.ended_undisturbed()
     return _Periods(is_start, is_usual, is_disturbed=is_after_start & ~is_usual)
 
 
@@ -109,9 +109,9 @@ def _with_losses(impact: Impact, facts: Facts, *, has_calm: bool) -> Impact:
     return replace(impact, harms=worst_first(harms), usual_harms=worst_first(usual_harms))
 
 
-def _with_facts(impact: Impact, run: Evidence, baseline: Baseline, calm: Calm | None) -> Impact:
+def _with_facts(impact: Impact, evidence: Evidence, baseline: Baseline, calm: Calm | None) -> Impact:
     """Adds what the views need beside the harms, such as the users, the rows of the table, and the usual waits."""
-    facts = run.facts
+    facts = evidence.facts
     usual_exits = {_exit_kind(ended) for ended in calm.evidence.facts.exits} if calm else set()
     return replace(
         impact,
@@ -152,45 +152,47 @@ def _never_throughout(harms: Sequence[Harm]) -> tuple[Harm, ...]:
     return tuple(replace(harm, is_throughout=False) for harm in harms)
 
 
-def _undisturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
+def _undisturbed_harms(evidence: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
     """What is wrong with some requests that no fault met, as the `usual_harms` of an impact."""
-    is_fine = classify(run).fine == run.rows.sizes
+    is_fine = classify(evidence).fine == evidence.requests.sizes
     if is_fine[is_searched].all():
         return Impact()
     from splitbrain.experiments.results.harms.periods import (
         undisturbed_harms,  # lazy: most runs without faults have no harm
     )
 
-    return undisturbed_harms(run, baseline, is_searched)
+    return undisturbed_harms(evidence, baseline, is_searched)
 
 
-def _has_started_undisturbed(run: Evidence) -> bool:
+def _has_started_undisturbed(evidence: Evidence) -> bool:
     """Whether the cluster gave its first answer before any fault or change of load."""
-    return run.facts.disturbed_ns is None or first_answer_ns(run) <= run.facts.disturbed_ns
+    return evidence.facts.disturbed_ns is None or first_answer_ns(evidence) <= evidence.facts.disturbed_ns
 
 
-def _is_of_start(run: Evidence) -> Mask:
-    """Which rows of requests waited for the cluster's first answer, and for no fault."""
-    is_early = run.rows.due_ns < first_answer_ns(run)
-    has_no_wrong_answer = run.rows.stale + run.refusals() == 0  # a slow start explains no stale read and no refusal
-    met_no_fault = run.ended_undisturbed() | _has_started_undisturbed(run)
+def _is_of_start(evidence: Evidence) -> Mask:
+    """Which requests waited for the cluster's first answer, and for no fault."""
+    is_early = evidence.requests.due_ns < first_answer_ns(evidence)
+    has_no_wrong_answer = (
+        evidence.requests.stale + evidence.refusals() == 0
+    )  # a slow start explains no stale read and no refusal
+    met_no_fault = evidence.ended_undisturbed() | _has_started_undisturbed(evidence)
     return np.asarray(is_early & has_no_wrong_answer & met_no_fault)
 
 
-def _without_start_outages(run: Evidence) -> Evidence:
+def _without_start_outages(evidence: Evidence) -> Evidence:
     """The evidence without the outages that ended by the cluster's first answer, unless a fault came before that."""
-    started_ns = first_answer_ns(run) if _has_started_undisturbed(run) else 0
+    started_ns = first_answer_ns(evidence) if _has_started_undisturbed(evidence) else 0
     outages = []
-    for outage in run.facts.outages:
+    for outage in evidence.facts.outages:
         _, end_ms = outage.spans_ms[-1]
         if end_ms * 1e6 > started_ns:
             outages.append(outage)
-    return Evidence(replace(run.facts, outages=tuple(outages)), run.rows)
+    return Evidence(replace(evidence.facts, outages=tuple(outages)), evidence.requests)
 
 
 def _median_waits_ms(usual: Evidence) -> Iterator[tuple[UserGroup, float]]:
     for index, group in enumerate(usual.facts.users):
-        answers = usual.rows.where(np.flatnonzero((usual.rows.users == index) & (usual.rows.answered > 0)))
+        answers = usual.requests.where(np.flatnonzero((usual.requests.users == index) & (usual.requests.answered > 0)))
         if len(answers.sizes):
             yield group, percentiles(answers.waits_ns / 1e6, answers.sizes.astype(np.int32), 50)[0]
 

@@ -29,30 +29,30 @@ from splitbrain.experiments.results.harms.search.stretches import is_gap_by_chan
 from splitbrain.experiments.results.store.harms import NO_ROW, AsUsual, Harm, HarmSums, Impact, LateTime
 
 
-def disturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
+def disturbed_harms(evidence: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
     """The part of an impact that says what is worse for some requests than in the baseline, and what is as usual."""
-    all_fragments = search(run, baseline, criteria.criteria_of(run, baseline), is_searched)
-    blamed, late_times = _apart_from_lag(run, baseline, all_fragments)
-    attributed = with_rows(run, blamed)
-    hung = list(lost_throughput(run, baseline, attributed))
-    pauses = pauses_with_rows(run, long_pauses(run, [*attributed, *hung]), attributed)
-    fragments = [*joined(run, attributed), *hung]
-    measure = HarmMeasure(run, baseline)
+    all_fragments = search(evidence, baseline, criteria.criteria_of(evidence, baseline), is_searched)
+    blamed, late_times = _apart_from_lag(evidence, baseline, all_fragments)
+    attributed = with_rows(evidence, blamed)
+    hung = list(lost_throughput(evidence, baseline, attributed))
+    pauses = pauses_with_rows(evidence, long_pauses(evidence, [*attributed, *hung]), attributed)
+    fragments = [*joined(evidence, attributed), *hung]
+    measure = HarmMeasure(evidence, baseline)
     harms = [measure.harm(fragment) for fragment in fragments]
     return Impact(
-        harms=(*harms, *unknown_harms(run, baseline, harms)),
+        harms=(*harms, *unknown_harms(evidence, baseline, harms)),
         sums=_sums_of_rows(measure, [*fragments, *pauses]),
-        ongoing=tuple(ongoing_harms(run, [*attributed, *hung, *pauses])),
-        as_usual=tuple(_as_usual(run, all_fragments, is_searched)),
+        ongoing=tuple(ongoing_harms(evidence, [*attributed, *hung, *pauses])),
+        as_usual=tuple(_as_usual(evidence, all_fragments, is_searched)),
         machine_late=late_times,
     )
 
 
 def _apart_from_lag(
-    run: Evidence, baseline: Baseline, fragments: list[Fragment]
+    evidence: Evidence, baseline: Baseline, fragments: list[Fragment]
 ) -> tuple[list[Fragment], tuple[LateTime, ...]]:
     """The fragments that the machine's lag can't explain, and the times of the others."""
-    if not run.rows.lag_ns.any():
+    if not evidence.requests.lag_ns.any():
         return fragments, ()
     from splitbrain.experiments.results.harms.search.machine_lag import (  # lazy: only hosts on Ray lag
         is_due_to_lag,
@@ -62,8 +62,8 @@ def _apart_from_lag(
     blamed: list[Fragment] = []
     late_times: list[LateTime] = []
     for fragment in fragments:
-        if is_due_to_lag(run, baseline, fragment):
-            late_times += late_times_of(run, fragment)
+        if is_due_to_lag(evidence, baseline, fragment):
+            late_times += late_times_of(evidence, fragment)
         else:
             blamed.append(fragment)
     return blamed, tuple(late_times)
@@ -79,14 +79,14 @@ def _sums_of_rows(measure: HarmMeasure, fragments: Sequence[Fragment]) -> HarmSu
     return HarmSums(whole=tuple(whole), by_row=tuple(by_row))
 
 
-def undisturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
+def undisturbed_harms(evidence: Evidence, baseline: Baseline, is_searched: Mask) -> Impact:
     """The part of an impact that says what is wrong for some requests that no fault met.
 
     There is nothing to compare them with, so any failure is a harm, and only a late answer is slow.
     """
-    span = _searched_span(run, is_searched)
-    period = Evidence(replace(run.facts, span=span, faults=()), run.rows)
-    no_requests = Evidence(period.facts, run.rows.where(slice(0)))
+    span = _searched_span(evidence, is_searched)
+    period = Evidence(replace(evidence.facts, span=span, faults=()), evidence.requests)
+    no_requests = Evidence(period.facts, evidence.requests.where(slice(0)))
     empty_baseline = Baseline(no_requests, baseline.waits)
     all_fragments = search(period, empty_baseline, (criteria.FAILED, criteria.LATE), is_searched)
     for criterion in (criteria.REFUSED, criteria.STALE):
@@ -100,36 +100,36 @@ def undisturbed_harms(run: Evidence, baseline: Baseline, is_searched: Mask) -> I
     measure = HarmMeasure(period, empty_baseline)
     harms = [measure.harm(fragment) for fragment in fragments]
     sums = list(sums_of(measure, fragments))
-    if span.end_ns != run.facts.span.end_ns:  # the end of this period is not that of the run
+    if span.end_ns != evidence.facts.span.end_ns:  # the end of this period is not that of the run
         harms = [replace(harm, lasts_to_end=False) for harm in harms]
         sums = [replace(harm, lasts_to_end=False) for harm in sums]
     return Impact(usual_harms=tuple(harms), sums=HarmSums(usual=tuple(sums)), machine_late=late_times)
 
 
-def _searched_span(run: Evidence, is_searched: Mask) -> Span:
+def _searched_span(evidence: Evidence, is_searched: Mask) -> Span:
     """From the first searched request until the next request after the last, or until the end of the run."""
-    searched_due_ns = run.rows.due_ns[is_searched]
-    later_due_ns = run.rows.due_ns[run.rows.due_ns > searched_due_ns[-1]]
-    return Span(int(searched_due_ns[0]), int(later_due_ns.min(initial=run.facts.span.end_ns)))
+    searched_due_ns = evidence.requests.due_ns[is_searched]
+    later_due_ns = evidence.requests.due_ns[evidence.requests.due_ns > searched_due_ns[-1]]
+    return Span(int(searched_due_ns[0]), int(later_due_ns.min(initial=evidence.facts.span.end_ns)))
 
 
-def _steady(run: Evidence, criterion: criteria.Criterion, is_searched: Mask) -> Iterator[Fragment]:
+def _steady(evidence: Evidence, criterion: criteria.Criterion, is_searched: Mask) -> Iterator[Fragment]:
     """Fragments for what a design has at a steady rate, such as stale reads. Each covers the whole time."""
-    marked = criteria.Marked._make(np.where(is_searched, counts, 0) for counts in criterion.mark(run))
-    tallies = tallies_of(run, marked, slice(None))
-    no_tallies = tallies_of(run, marked, slice(0))
+    marked = criteria.Marked._make(np.where(is_searched, counts, 0) for counts in criterion.mark(evidence))
+    tallies = tallies_of(evidence, marked, slice(None))
+    no_tallies = tallies_of(evidence, marked, slice(0))
 
     def without_spared(users: UserSet) -> UserSet:
         """Drops only users who have none of the harm. Without those who have less, a cell's share would mislead."""
-        hit = hit_users(run.facts, users, tallies, no_tallies)
+        hit = hit_users(evidence.facts, users, tallies, no_tallies)
         if hit == users:
             return users
         harmed_sets = [subset for subset in (hit, users - hit) if tallies.of(subset).harmed]
         return frozenset().union(*map(without_spared, harmed_sets))
 
-    whole = run.facts.span
-    for users in map(without_spared, callers(run, marked.harmed)):
-        due = run.rows.of(users, whole)
+    whole = evidence.facts.span
+    for users in map(without_spared, callers(evidence, marked.harmed)):
+        due = evidence.requests.of(users, whole)
         is_harmed = marked.harmed[due] > 0
         # The unharmed requests between two harmed ones form a gap. The rate is steady if chance explains the longest.
         gap_numbers = is_harmed.cumsum()
@@ -138,11 +138,11 @@ def _steady(run: Evidence, criterion: criteria.Criterion, is_searched: Mask) -> 
             yield Fragment(criterion, users, spans=(whole,), harmed=due[is_harmed], felt_ns=whole.begin_ns)
 
 
-def _as_usual(run: Evidence, fragments: Sequence[Fragment], is_searched: Mask) -> Iterator[AsUsual]:
+def _as_usual(evidence: Evidence, fragments: Sequence[Fragment], is_searched: Mask) -> Iterator[AsUsual]:
     """Counts, by step, the failed, refused and stale requests that are in no fragment, since as many are usual."""
-    is_before_faults = run.ended_undisturbed()
+    is_before_faults = evidence.ended_undisturbed()
     for criterion in criteria.COUNTED:
-        left_over = np.where(is_searched, criterion.mark(run).harmed, 0)
+        left_over = np.where(is_searched, criterion.mark(evidence).harmed, 0)
         for fragment in fragments:
             if fragment.criterion == criterion:
                 left_over[fragment.harmed] = 0
@@ -151,8 +151,8 @@ def _as_usual(run: Evidence, fragments: Sequence[Fragment], is_searched: Mask) -
             if is_before_faults[index]:
                 fault, row = "", NO_ROW
             else:
-                due_ns = run.rows.due_ns[index]
-                fault, row = run.facts.fault_before(due_ns), run.facts.turns.at(due_ns).row
+                due_ns = evidence.requests.due_ns[index]
+                fault, row = evidence.facts.fault_before(due_ns), evidence.facts.turns.at(due_ns).row
             counts[fault, row] += int(left_over[index])
         for (fault, row), count in counts.items():
             yield AsUsual(slot=criterion.slot, fault=fault, count=count, row=row)

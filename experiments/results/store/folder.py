@@ -47,7 +47,7 @@ AS_GIVEN = (
     b"# This is the file as it was given: no --set, --seed or sweep is applied, and no variant is chosen.\n"
     b"# `splitbrain new NAME --from RUN` writes the file of exactly one run.\n"
 )
-EVIDENCE = "evidence.bin"  # see `experiments.results.harms.evidence_file`
+EVIDENCE = "evidence.bin"  # see `experiments.results.harms.evidence.file`
 RUN_LINK = "run"  # in a folder of `maelstrom test`: the link to its run
 CHANGING = (LOCK, MARKS, CHECKSUMS, "report.html", "nodes")  # these get no checksum
 NAME_LENGTH = 60  # most characters of the experiment's name in a folder's name

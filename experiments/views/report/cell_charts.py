@@ -58,7 +58,7 @@ class CellCharts:
         run_cell, scale = cell.design_cell.typical, _hull(filter(None, (self._scale, self._span(row))))
         if not (scale and _folder(run_cell) in self._spans and (evidence := self._read(_folder(run_cell)))):
             return None
-        steps = int(np.clip(evidence.rows.sizes.sum() // DUE_PER_STEP, FEWEST_STEPS, MOST_STEPS))
+        steps = int(np.clip(evidence.requests.sizes.sum() // DUE_PER_STEP, FEWEST_STEPS, MOST_STEPS))
         is_shown = self._time_of(row, run_cell, evidence, np.linspace(*scale, steps + 1, dtype=np.int64))
         lanes = list(filter(None, _lanes(evidence, run_cell, scale, is_shown)))
         faults = [fault for number in self._rows_of(row, run_cell) for fault in evidence.facts.turns.faults_of(number)]
@@ -111,7 +111,7 @@ def _hull(spans: Iterable[Span]) -> Span | None:
 
 def _during(harms: Iterable[Harm], evidence: Evidence, edges_ns: Column) -> NDArray[np.bool_]:
     """The steps in which the harms' requests were due. A total outage also has those that were open as it began."""
-    failed = evidence.rows.where(evidence.rows.answered < evidence.rows.sizes)
+    failed = evidence.requests.where(evidence.requests.answered < evidence.requests.sizes)
     is_during = np.zeros(len(edges_ns) - 1, bool)
     for harm in harms:
         for begin_ms, end_ms in harm.spans_ms:

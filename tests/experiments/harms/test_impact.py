@@ -14,7 +14,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestColumns
 from splitbrain.experiments.results.harms.impact import calm_of, impact_of
 from splitbrain.experiments.results.harms.runs import Run, with_harms
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
@@ -37,7 +37,7 @@ def evidence(due_s, waits_s, errors=ANSWER, *, faults=(), span_s=(0, 20), is_clo
     errors, sizes = errors * ones, sizes * ones
     answered = sizes * (errors != TIMEOUT)
     users, late = np.arange(len(due_s)) % len(USERS), answered * (np.asarray(waits_s) > 1)
-    rows = RequestRows(
+    rows = RequestColumns(
         users, ns(due_s), ns(due_s) + ns(waits_s), sizes, answered, late, stale * ones, errors, 0 * ones, 0 * ones
     )
     facts = Facts(
@@ -314,7 +314,7 @@ def test_a_loss_in_the_calm_run_hides_no_larger_one(count, expected):
 @pytest.mark.parametrize(("until_s", "expected"), [(6, "error"), (12, "no_leader")])
 def test_a_cause_holds_for_most_requests(until_s, expected):
     run = evidence(DUE_S, 0.01, TIMEOUT * during(5, 15), faults=[(5, 15)])
-    run.rows.causes[during(5, until_s)] = 1
+    run.requests.causes[during(5, until_s)] = 1
     (harm,) = impact_of(with_facts(run, causes=(None, Cause(kind="no_leader")))).harms
     assert harm.cause.kind == expected
 
@@ -369,7 +369,7 @@ def test_each_harm_of_an_odd_run_has_a_time_and_a_phrase(run, calm):
 @given(odd_runs(), st.none() | odd_runs())
 def test_each_request_of_an_odd_run_is_counted_once_and_as_usual_only_if_it_is(run, calm):
     impact = impact_of(run, calm and calm_of(calm))
-    rows = run.rows.where(run.rows.due_ns >= run.facts.span.begin_ns)
+    rows = run.requests.where(run.requests.due_ns >= run.facts.span.begin_ns)
     parts = (*impact.start_harms, *(() if calm else impact.usual_harms), *impact.harms, *impact.as_usual)
     for slot, error, counts in (
         ("failed", TIMEOUT, rows.sizes),
@@ -389,7 +389,7 @@ def test_the_harms_that_an_earlier_release_stored_are_measured_again(tmp_path):
 def test_an_outage_counts_those_who_waited_and_has_their_cause():
     fails, causes = during(5, 5.03), (None, Cause(kind="no_leader"), Cause(kind="silent_server"))
     run = evidence(DUE_S, np.where(during(5, 11), 11.01 - DUE_S, 0.01), fails * TIMEOUT, faults=[(5, 11)])
-    run = with_facts(run._replace(rows=run.rows._replace(causes=2 * during(5, 11) - fails)), causes=causes)
+    run = with_facts(run._replace(requests=run.requests._replace(causes=2 * during(5, 11) - fails)), causes=causes)
     (harm,) = impact_of(run).harms
     assert (harm_text(harm, USERS), harm.cause) == ("no answers for 6 s (2 failed; 358 slow)", causes[2])
 

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
-from splitbrain.experiments.results.harms.evidence.gather import RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import RequestColumns
 from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
@@ -162,7 +162,7 @@ def test_a_request_gets_all_lag_that_can_have_been_in_its_wait(gaps_lengths_lags
         samples.append((at_ns + gap_ns, at_ns + gap_ns + length_ns, min(lag_ns, length_ns)))
         at_ns += gap_ns + length_ns
     due_ns, waits_ns = np.array(dues_waits).T
-    rows = RequestRows(*[due_ns] * len(RequestRows._fields))._replace(ended_ns=due_ns + waits_ns)
+    rows = RequestColumns(*[due_ns] * len(RequestColumns._fields))._replace(ended_ns=due_ns + waits_ns)
     for (due, wait), lag_ns in zip(dues_waits, _lag_during(np.array(samples), rows), strict=True):
         parts = [min(lag, len(set(range(begin, end)) & set(range(due, due + wait)))) for begin, end, lag in samples]
         assert lag_ns == min(sum(parts), WAKE_UPS * max(parts))

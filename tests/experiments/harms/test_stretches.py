@@ -7,14 +7,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.results.harms.search.stretches import HarmTally, MarkedRows, evidence_of_more, stretches
+from splitbrain.experiments.results.harms.search.stretches import HarmTally, MarkedSeries, score_of_more, stretches
 
 STEP_NS = 20_000_000
 
 
 def series_of(harmed, usual=0.001):
     harmed = np.array(harmed, np.int64)
-    return MarkedRows(np.arange(len(harmed)) * STEP_NS, harmed, np.ones_like(harmed), np.full(len(harmed), usual))
+    return MarkedSeries(np.arange(len(harmed)) * STEP_NS, harmed, np.ones_like(harmed), np.full(len(harmed), usual))
 
 
 def drawn(seed, *parts):
@@ -23,8 +23,8 @@ def drawn(seed, *parts):
     return np.concatenate([rng.random(count) < share for count, share in parts])
 
 
-def bounds(series, least_evidence=9):
-    return sorted((one.first, one.stop) for one in stretches(series, least_evidence))
+def bounds(series, least_score=9):
+    return sorted((one.first, one.stop) for one in stretches(series, least_score))
 
 
 @pytest.mark.parametrize("harmed", [[], [0], [0] * 100])
@@ -60,8 +60,8 @@ def test_the_usual_share_hardly_ever_gives_a_stretch(usual):
 def test_a_row_of_several_requests_counts_like_as_many_rows():
     single = series_of([0] * 100 + [1] * 50 + [0] * 100)
     sums = (column.reshape(-1, 10).sum(axis=1) for column in (single.harmed, single.judged))
-    ((evidence, *rows),) = stretches(MarkedRows(single.due_ns[::10], *sums, single.usual[::10]), 9)
-    assert (evidence, rows) == (pytest.approx(stretches(single, 9)[0].evidence), [10, 15])
+    ((evidence, *rows),) = stretches(MarkedSeries(single.due_ns[::10], *sums, single.usual[::10]), 9)
+    assert (evidence, rows) == (pytest.approx(stretches(single, 9)[0].score), [10, 15])
 
 
 RUNS = st.lists(st.tuples(st.integers(1, 120), st.sampled_from([0, 0.1, 0.5, 1])), min_size=1, max_size=6)
@@ -80,9 +80,9 @@ def test_stretches_are_apart_begin_and_end_with_harm_and_ignore_a_quiet_tail(par
 def test_evidence_is_half_the_statistic_of_the_g_test():
     observed_and_expected = [(30, 20), (70, 80), (10, 20), (90, 80)]
     expected = sum(observed * log(observed / by_chance) for observed, by_chance in observed_and_expected)
-    assert evidence_of_more(HarmTally(30, 100), HarmTally(10, 100)) == pytest.approx(expected)
+    assert score_of_more(HarmTally(30, 100), HarmTally(10, 100)) == pytest.approx(expected)
 
 
 @pytest.mark.parametrize(("some", "others"), [((1, 10), (5, 10)), ((5, 10), (5, 10)), ((5, 10), (0, 0)), ((0, 0),) * 2])
 def test_there_is_no_evidence_without_a_larger_share(some, others):
-    assert evidence_of_more(HarmTally(*some), HarmTally(*others)) == 0
+    assert score_of_more(HarmTally(*some), HarmTally(*others)) == 0

@@ -1,6 +1,6 @@
 """Corrects when users first felt a fragment, if it lies at the border between two steps of the fault schedule.
 
-`attribution.py` begins by blaming the step in whose turn a fragment was felt (`Fragment.felt_ns`). But a request can be
+`rules.py` begins by blaming the step in whose turn a fragment was felt (`Fragment.felt_ns`). But a request can be
 due in one turn, and be harmed only by the next step. Such a fragment, or such a part of it, is felt at that next step.
 """
 
@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 
 AT_ONCE_NS = 500_000_000  # a harm that begins so soon after a change is no coincidence
@@ -18,7 +18,7 @@ WINDOW_NS = 5_000_000_000  # the recent past, with which a harm is compared
 NORMAL_WAIT = 90  # the percentile of the recent waits up to which a wait is normal
 
 
-def split_at_next_step(run: Evidence, fragment: Fragment) -> list[Fragment]:
+def split_at_next_step(evidence: Evidence, fragment: Fragment) -> list[Fragment]:
     """A fragment, with its last failures split off and felt at the next step if their errors came only after that.
 
     Each line below is a failed request, from when it was due until it ended:
@@ -29,13 +29,13 @@ def split_at_next_step(run: Evidence, fragment: Fragment) -> list[Fragment]:
         C              ----------|--error           split off: it was due after the last that stays
         D                    ----|---error          split off
     """
-    next_step_ns = run.facts.turns.at(fragment.felt_ns).span.end_ns
-    is_last_turn = next_step_ns == run.facts.span.end_ns
+    next_step_ns = evidence.facts.turns.at(fragment.felt_ns).span.end_ns
+    is_last_turn = next_step_ns == evidence.facts.span.end_ns
     if fragment.slot != "failed" or fragment.is_total or is_last_turn:
         return [fragment]
 
-    failed = run.rows.where(fragment.harmed)
-    stays = (failed.ended_ns < next_step_ns) | _waited_in_vain(run, failed)
+    failed = evidence.requests.where(fragment.harmed)
+    stays = (failed.ended_ns < next_step_ns) | _waited_in_vain(evidence, failed)
     if stays.all():
         return [fragment]
     felt_at_next_step = fragment._replace(felt_ns=next_step_ns)
@@ -49,22 +49,22 @@ def split_at_next_step(run: Evidence, fragment: Fragment) -> list[Fragment]:
     begin_ns, end_ns = fragment.span
     split_ns = int(later_due_ns[0])
     return [
-        *parts_in(run, fragment, [Span(begin_ns, split_ns)]),
-        *parts_in(run, felt_at_next_step, [Span(split_ns, end_ns)]),
+        *parts_in(evidence, fragment, [Span(begin_ns, split_ns)]),
+        *parts_in(evidence, felt_at_next_step, [Span(split_ns, end_ns)]),
     ]
 
 
-def _waited_in_vain(run: Evidence, failed: RequestRows) -> Mask:
+def _waited_in_vain(evidence: Evidence, failed: RequestColumns) -> Mask:
     """For each failed request, whether it timed out, or got neither an answer nor an error.
 
     Such a request ends long after its reason, so it is not blamed on a step that came shortly before its end.
     """
-    is_timeout = np.array([error.endswith("timed-out") for error in run.facts.errors])
-    is_no_error = np.array([not error for error in run.facts.errors])
+    is_timeout = np.array([error.endswith("timed-out") for error in evidence.facts.errors])
+    is_no_error = np.array([not error for error in evidence.facts.errors])
     return np.asarray((is_timeout | is_no_error)[failed.errors])
 
 
-def with_felt_time_corrected(run: Evidence, fragment: Fragment) -> Fragment:
+def with_felt_time_corrected(evidence: Evidence, fragment: Fragment) -> Fragment:
     """A fragment, felt only at the next step if that step caught its requests in flight.
 
     That is so if they were all still open at the step, and had not yet waited longer than was normal by then:
@@ -73,37 +73,39 @@ def with_felt_time_corrected(run: Evidence, fragment: Fragment) -> Fragment:
           |--- SETTLED_NS or more --|----------|------------|
                                     |--- a normal wait -----|
     """
-    step_ns, next_step_ns = run.facts.turns.at(fragment.felt_ns).span
+    step_ns, next_step_ns = evidence.facts.turns.at(fragment.felt_ns).span
     is_soon_after_step = fragment.felt_ns < step_ns + SETTLED_NS
-    is_last_turn = next_step_ns == run.facts.span.end_ns
+    is_last_turn = next_step_ns == evidence.facts.span.end_ns
     if is_soon_after_step or is_last_turn:
         return fragment
 
-    overdue_ns = int(fragment.felt_ns + max(AT_ONCE_NS, _normal_wait_ns(run, fragment)))
+    overdue_ns = int(fragment.felt_ns + max(AT_ONCE_NS, _normal_wait_ns(evidence, fragment)))
     if overdue_ns < next_step_ns:
         return fragment
     # A pause (`Fragment.is_pause`) has no requests of its own, so this test never holds it back.
-    has_ended_before_step = run.rows.ended_ns[fragment.harmed] < next_step_ns
+    has_ended_before_step = evidence.requests.ended_ns[fragment.harmed] < next_step_ns
     if has_ended_before_step.any():
         return fragment
     return fragment._replace(felt_ns=next_step_ns)
 
 
-def _normal_wait_ns(run: Evidence, fragment: Fragment) -> float:
+def _normal_wait_ns(evidence: Evidence, fragment: Fragment) -> float:
     """The longest wait that was normal for a fragment's users just before it; 0 if they got no answer then."""
-    recent = run.rows.where(run.rows.of(fragment.users, Span(fragment.felt_ns - WINDOW_NS, fragment.span.begin_ns)))
+    recent = evidence.requests.where(
+        evidence.requests.of(fragment.users, Span(fragment.felt_ns - WINDOW_NS, fragment.span.begin_ns))
+    )
     waits_ns = recent.waits_ns[(recent.answered > 0) & (recent.ended_ns <= fragment.felt_ns)]
     if not len(waits_ns):
         return 0
     return float(np.percentile(waits_ns, NORMAL_WAIT))
 
 
-def parts_in(run: Evidence, fragment: Fragment, spans: Sequence[Span]) -> Iterator[Fragment]:
+def parts_in(evidence: Evidence, fragment: Fragment, spans: Sequence[Span]) -> Iterator[Fragment]:
     """A smaller fragment for each span in which any of a fragment's harmed requests were due.
 
     No part is felt before its span begins.
     """
-    due_ns = run.rows.due_ns[fragment.harmed]
+    due_ns = evidence.requests.due_ns[fragment.harmed]
     for span in spans:
         harmed = fragment.harmed[(span.begin_ns <= due_ns) & (due_ns < span.end_ns)]
         if len(harmed):

@@ -14,9 +14,9 @@ from splitbrain.experiments.results.harms.search.shortfalls import LEAST_ANSWERS
 from splitbrain.experiments.results.harms.search.significance import BEYOND_CHANCE, RAREST
 from splitbrain.experiments.results.harms.search.stretches import (
     GAP_NS,
-    MarkedRows,
-    evidence_of_more,
+    MarkedSeries,
     is_gap_by_chance,
+    score_of_more,
     stretches,
 )
 from splitbrain.experiments.results.harms.search.throughput import Throughput
@@ -34,13 +34,13 @@ class EarlierLevel:
     `marked` has the run's requests that meet the criterion of `fragment`.
     """
 
-    def __init__(self, run: Evidence, marked: Marked, fragment: Fragment, earlier: Sequence[Fragment]) -> None:
-        self._requests = run.rows
+    def __init__(self, evidence: Evidence, marked: Marked, fragment: Fragment, earlier: Sequence[Fragment]) -> None:
+        self._requests = evidence.requests
         self._marked = marked
         self._fragment = fragment
-        self._is_closed_loop = run.facts.is_closed(fragment.users)
+        self._is_closed_loop = evidence.facts.is_closed(fragment.users)
         self._time_before = self._settled_time(earlier)
-        self._rows_before = run.rows.of(fragment.users, self._time_before)
+        self._indexes_before = evidence.requests.of(fragment.users, self._time_before)
 
     def was_over_in(self, gaps: Sequence[Span]) -> bool:
         """Whether the earlier harm was over in some gaps, which have no harmed request.
@@ -49,7 +49,7 @@ class EarlierLevel:
         fared well in the gaps than chance explains at its level.
         """
         unharmed = sum(self._marked.tally(self._requests.of(self._fragment.users, gap)).judged for gap in gaps)
-        return not is_gap_by_chance(self._marked.tally(self._rows_before), int(unharmed))
+        return not is_gap_by_chance(self._marked.tally(self._indexes_before), int(unharmed))
 
     def worse_times(self, throughput: Throughput) -> list[Span]:
         """When the fragment harms clearly more requests, makes them clearly slower, or leaves clearly fewer answers."""
@@ -78,7 +78,7 @@ class EarlierLevel:
     def _slower(self) -> Marked:
         """The answers that took clearly longer than most slow ones did before."""
         slow, waits_ns = self._marked.harmed, self._requests.waits_ns
-        slow_before = self._rows_before[slow[self._rows_before] > 0]
+        slow_before = self._indexes_before[slow[self._indexes_before] > 0]
         limit_ns = WORSE * np.percentile(waits_ns[slow_before], UPPER_QUARTILE)
         return Marked(np.where(waits_ns > limit_ns, slow, 0), self._marked.judged)
 
@@ -108,15 +108,15 @@ class EarlierLevel:
 
     def _times_with_more(self, marked: Marked) -> list[Span]:
         """When a clearly larger share of the requests is marked than before."""
-        level = marked.tally(self._rows_before)
+        level = marked.tally(self._indexes_before)
         span = self._fragment.span
         due = self._requests.of(self._fragment.users, span)
         expected = np.full(len(due), np.clip(level.share, RAREST, 1 - RAREST))
-        series = MarkedRows(self._requests.due_ns[due], marked.harmed[due], marked.judged[due], expected)
+        series = MarkedSeries(self._requests.due_ns[due], marked.harmed[due], marked.judged[due], expected)
         edges_ns = [span.begin_ns, *series.due_ns[1:].tolist(), span.end_ns]
         times = []
         for _, first, stop in stretches(series, BEYOND_CHANCE):
             seen = marked.tally(due[first:stop])
-            if seen.share >= WORSE * level.share and evidence_of_more(seen, level) >= BEYOND_CHANCE:
+            if seen.share >= WORSE * level.share and score_of_more(seen, level) >= BEYOND_CHANCE:
                 times.append(Span(edges_ns[first], edges_ns[stop]))
         return times

@@ -32,34 +32,34 @@ class _Overlap(NamedTuple):
         return clipped(self.fragment.span, self.turn.span)
 
 
-def ongoing_harms(run: Evidence, fragments: Sequence[Fragment]) -> Iterator[Ongoing]:
+def ongoing_harms(evidence: Evidence, fragments: Sequence[Fragment]) -> Iterator[Ongoing]:
     """An `Ongoing` for each row and topic that has any. Each of the fragments has one span, and its row."""
-    turns = run.facts.turns
+    turns = evidence.facts.turns
     by_cell: dict[tuple[int, Topic], list[_Overlap]] = defaultdict(list)
     for fragment in fragments:
         for turn in turns.during(Span(fragment.felt_ns, fragment.span.end_ns)):
-            if _goes_on_in(run, fragment, turn):
+            if _goes_on_in(evidence, fragment, turn):
                 by_cell[turn.row, _topic(fragment)].append(_Overlap(fragment, turn))
     for (row, topic), overlaps in by_cell.items():
         yield Ongoing(
             row=row,
             from_rows=tuple(sorted({overlap.fragment.row for overlap in overlaps})),
             topic=topic,
-            users=run.facts.groups(_longest_users(overlaps)),
+            users=evidence.facts.groups(_longest_users(overlaps)),
             length_ms=length_ns(union(overlap.span for overlap in overlaps)) / 1e6,
             prolonged_ms=length_ns(union(_prolonged(turns, overlaps))) / 1e6,
-            is_milder=topic != "outage" and _is_milder(run, overlaps, fragments),
+            is_milder=topic != "outage" and _is_milder(evidence, overlaps, fragments),
             is_over=_is_over(overlaps, fragments),
         )
 
 
-def _goes_on_in(run: Evidence, fragment: Fragment, turn: Turn) -> bool:
+def _goes_on_in(evidence: Evidence, fragment: Fragment, turn: Turn) -> bool:
     """Whether a fragment that overlaps a turn is worth a mention in that turn's row."""
     if turn.row == fragment.row or turn.is_of_heal:
         return False
     if fragment.begins_with_heal and turn.span.begin_ns <= fragment.felt_ns:
         return False  # it began only in this turn, with the heal of its own row
-    has_failures = fragment.slot != "slow" and (run.rows.due_ns[fragment.harmed] >= turn.span.begin_ns).any()
+    has_failures = fragment.slot != "slow" and (evidence.requests.due_ns[fragment.harmed] >= turn.span.begin_ns).any()
     return bool(has_failures) or turn.span.cut(*fragment.span) >= 2 * SLACK_NS
 
 
@@ -101,7 +101,7 @@ def _is_over(overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> boo
     return not any(rest.cut(*fragment.span) for fragment in fragments if fragment.slot in slots)
 
 
-def _is_milder(run: Evidence, overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> bool:
+def _is_milder(evidence: Evidence, overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> bool:
     """Whether far fewer requests are harmed than in the last fragment before the step, or they are far less slow."""
     first = overlaps[0].fragment
     step_ns = overlaps[0].turn.span.begin_ns
@@ -109,12 +109,12 @@ def _is_milder(run: Evidence, overlaps: Sequence[_Overlap], fragments: Sequence[
     earlier = [other for other in alike if other.felt_ns < step_ns]
     if not earlier or len(earlier[-1].harmed) < 2 * CLEAR:  # too few requests to show a level
         return False
-    return _level(run, [overlap.fragment for overlap in overlaps]) < MILDER * _level(run, earlier[-1:])
+    return _level(evidence, [overlap.fragment for overlap in overlaps]) < MILDER * _level(evidence, earlier[-1:])
 
 
-def _level(run: Evidence, fragments: Sequence[Fragment]) -> float:
+def _level(evidence: Evidence, fragments: Sequence[Fragment]) -> float:
     """How bad some fragments are: their harmed requests per ns, or, if those are slow, their mean latency in ns."""
-    harmed = run.rows.where(np.concatenate([fragment.harmed for fragment in fragments]))
+    harmed = evidence.requests.where(np.concatenate([fragment.harmed for fragment in fragments]))
     if fragments[0].slot == "slow":
         return float(np.average(harmed.waits_ns, weights=harmed.sizes)) if len(harmed.sizes) else np.inf
     return float(harmed.sizes.sum() / length_ns(union(fragment.span for fragment in fragments)))

@@ -51,22 +51,22 @@ LONGER_OUTAGE = 2  # an outage repeats an earlier one only if it is at most so m
 LARGER_BURST = 4  # a burst of harmed requests repeats an earlier one only if it is at most so many times as large
 
 
-def with_rows(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
+def with_rows(evidence: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
     """The fragments in order of time, each with its row. A fragment whose parts belong to different rows is split."""
     in_order = []
     for fragment in fragments:
-        for part in split_at_next_step(run, fragment):
-            in_order.append(with_felt_time_corrected(run, part))
+        for part in split_at_next_step(evidence, fragment):
+            in_order.append(with_felt_time_corrected(evidence, part))
     in_order.sort(key=attrgetter("felt_ns"))
 
-    attribution = _Attribution(run, in_order)
+    attribution = _Attribution(evidence, in_order)
     attributed = []
     for fragment in in_order:
         attributed += attribution.add(fragment)
     return attributed
 
 
-def pauses_with_rows(run: Evidence, pauses: Sequence[Fragment], fragments: Sequence[Fragment]) -> list[Fragment]:
+def pauses_with_rows(evidence: Evidence, pauses: Sequence[Fragment], fragments: Sequence[Fragment]) -> list[Fragment]:
     """The pauses (long times without answers, see `long_pauses.py`), each with its final row.
 
     A pause comes with the row of the fragment in which it began. If that row has had no such time without answers,
@@ -75,21 +75,21 @@ def pauses_with_rows(run: Evidence, pauses: Sequence[Fragment], fragments: Seque
     outages = [fragment for fragment in fragments if fragment.is_total]
     attributed = []
     for pause in pauses:
-        pause = with_felt_time_corrected(run, pause)
-        turn = run.facts.turns.at(pause.felt_ns)
+        pause = with_felt_time_corrected(evidence, pause)
+        turn = evidence.facts.turns.at(pause.felt_ns)
         follows_heal = pause.begins_with_heal or turn.is_of_heal
         overlaps_outage_of_row = any(outage.row == pause.row and pause.span.cut(*outage.span) for outage in outages)
-        if follows_heal or overlaps_outage_of_row or _repeats_earlier_pauses(run, pause):
+        if follows_heal or overlaps_outage_of_row or _repeats_earlier_pauses(evidence, pause):
             attributed.append(pause)
         else:
             attributed.append(pause._replace(row=turn.row))
     return attributed
 
 
-def _repeats_earlier_pauses(run: Evidence, outage: Fragment) -> bool:
+def _repeats_earlier_pauses(evidence: Evidence, outage: Fragment) -> bool:
     """Whether an outage's users had several pauses of about its length before the latest step, as in a collapse."""
-    step_ns = run.facts.turns.at(outage.felt_ns).span.begin_ns
-    before_step = run.rows.where(run.rows.of(outage.users, Span(step_ns - 2 * WINDOW_NS, step_ns)))
+    step_ns = evidence.facts.turns.at(outage.felt_ns).span.begin_ns
+    before_step = evidence.requests.where(evidence.requests.of(outage.users, Span(step_ns - 2 * WINDOW_NS, step_ns)))
     is_answered_before_step = (before_step.answered > 0) & (before_step.ended_ns <= step_ns)
     pauses_ns = np.diff(np.sort(before_step.ended_ns[is_answered_before_step]))
     is_about_as_long = LONGER_OUTAGE * pauses_ns >= length_ns(outage.spans)
@@ -110,14 +110,14 @@ def _without_slivers(spans: Sequence[Span]) -> list[Span]:
 class _Attribution:
     """Applies the module's rules to fragments that come in order of time, and remembers each row's latest ones."""
 
-    def __init__(self, run: Evidence, fragments: Sequence[Fragment]) -> None:
-        self._run = run
+    def __init__(self, evidence: Evidence, fragments: Sequence[Fragment]) -> None:
+        self._evidence = evidence
         self._fragments = fragments
-        self._throughput = Throughput(run)
-        self._requests = run.rows
-        self._turns = run.facts.turns
-        self._end_ns = run.facts.span.end_ns
-        self._marked = cache(lambda criterion: criterion.mark(run))
+        self._throughput = Throughput(evidence)
+        self._requests = evidence.requests
+        self._turns = evidence.facts.turns
+        self._end_ns = evidence.facts.span.end_ns
+        self._marked = cache(lambda criterion: criterion.mark(evidence))
         self._recent_by_row: dict[int, deque[Fragment]] = defaultdict(lambda: deque(maxlen=RECENT))
 
     def add(self, fragment: Fragment) -> list[Fragment]:
@@ -136,8 +136,8 @@ class _Attribution:
             if going_on == [fragment.span]:
                 return [fragment._replace(row=row)]
             if going_on:
-                parts = list(parts_in(self._run, fragment._replace(row=row), going_on))
-                for worse_part in parts_in(self._run, fragment, without(fragment.span, going_on)):
+                parts = list(parts_in(self._evidence, fragment._replace(row=row), going_on))
+                for worse_part in parts_in(self._evidence, fragment, without(fragment.span, going_on)):
                     parts += self._attributed_parts(worse_part, other_rows[index + 1 :])
                 return parts
         return [self._attributed_whole(fragment, other_rows)]
@@ -182,7 +182,7 @@ class _Attribution:
         gap = Span(max(other.span.end_ns for other in earlier), fragment.span.begin_ns)
         if self._was_ended_by_heal(fragment, row, gap):
             return []
-        level = EarlierLevel(self._run, self._marked(fragment.criterion), fragment, earlier)
+        level = EarlierLevel(self._evidence, self._marked(fragment.criterion), fragment, earlier)
         if level.was_over_in(self._unharmed_times(fragment, gap)):
             return []
 
@@ -198,7 +198,9 @@ class _Attribution:
         """The times in which the fragment is no worse than an earlier harm: its whole span, parts of it, or none."""
         if fragment.is_total:
             # An outage is never divided. It is no worse only if such pauses were common, and the step did not begin it.
-            is_one_more_pause = _repeats_earlier_pauses(self._run, fragment) and not self._begins_with_turn(fragment)
+            is_one_more_pause = _repeats_earlier_pauses(self._evidence, fragment) and not self._begins_with_turn(
+                fragment
+            )
             return [fragment.span] if is_one_more_pause else []
 
         worse_times = level.worse_times(self._throughput)

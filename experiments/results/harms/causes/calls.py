@@ -10,10 +10,10 @@ def called_services(plan: Plan, workload: str) -> set[str]:
     return {planned.service or plan.parts[0].name for planned in plan.workloads if planned.called == workload}
 
 
-def needed_services(plan: Plan, run: Recording, workload: str) -> set[str]:
+def needed_services(plan: Plan, recording: Recording, workload: str) -> set[str]:
     """The service that a workload calls, and those that this calls, directly or not."""
     needed = called_services(plan, workload)
-    calls = _calls_between_services(plan, run)
+    calls = _calls_between_services(plan, recording)
     while True:
         callees = {callee for caller, callee in calls if caller in needed}
         if callees <= needed:
@@ -21,19 +21,21 @@ def needed_services(plan: Plan, run: Recording, workload: str) -> set[str]:
         needed |= callees
 
 
-def _calls_between_services(plan: Plan, run: Recording) -> set[tuple[str, str]]:
+def _calls_between_services(plan: Plan, recording: Recording) -> set[tuple[str, str]]:
     """Pairs of a caller and a callee: those that the systems declare, and those that the record shows."""
-    calls = {(caller, callee) for caller, known in run.known_of.items() for callee in known.calls}
+    calls = {(caller, callee) for caller, known in recording.known_of.items() for callee in known.calls}
     if len(plan.parts) > 1:
-        events = of_kinds(run.events, CallBegan)
+        events = of_kinds(recording.events, CallBegan)
         by_node = {(seen.node, seen.event.service) for seen in events if isinstance(seen.event, CallBegan)}
-        calls |= {(run.topology.service_of(node), callee) for node, callee in by_node}
+        calls |= {(recording.topology.service_of(node), callee) for node, callee in by_node}
     return calls
 
 
-def overwriting_workloads(plan: Plan, run: Recording) -> list[str]:
+def overwriting_workloads(plan: Plan, recording: Recording) -> list[str]:
     """The workloads of the model `siblings` whose store settles a conflict by keeping only the last write."""
     stores = {part.name for part in plan.parts if part.system.settings.get("conflicts") in ("lww", "hybrid")}
     return [
-        name for name, model in run.models.items() if model == "siblings" and stores & needed_services(plan, run, name)
+        name
+        for name, model in recording.models.items()
+        if model == "siblings" and stores & needed_services(plan, recording, name)
     ]

@@ -67,12 +67,12 @@ class Condition(NamedTuple):
         return self.silent >= other.silent and self.cuts >= other.cuts
 
 
-def conditions(plan: Plan, run: Recording) -> list[tuple[int, Condition]]:
+def conditions(plan: Plan, recording: Recording) -> list[tuple[int, Condition]]:
     """Each condition with the time from which it held, in order. The first begins at 0."""
     by_time = {0: Condition()}
     down: set[NodeId] = set()
     active: list[Condition] = []
-    for at_ns, simultaneous in groupby(_changes(plan, run), key=itemgetter(0)):
+    for at_ns, simultaneous in groupby(_changes(plan, recording), key=itemgetter(0)):
         for _, subject, begins in simultaneous:
             if isinstance(subject, Condition):
                 if begins:
@@ -91,37 +91,37 @@ def conditions(plan: Plan, run: Recording) -> list[tuple[int, Condition]]:
     return [next(equal) for _, equal in groupby(by_time.items(), key=itemgetter(1))]
 
 
-def _changes(plan: Plan, run: Recording) -> list[tuple[int, NodeId | Condition, bool]]:
+def _changes(plan: Plan, recording: Recording) -> list[tuple[int, NodeId | Condition, bool]]:
     """In order: a time in ns, a node that is down or a condition that a fault sets, and whether that begins or ends."""
     changes: list[tuple[int, NodeId | Condition, bool]] = [
         (observed.time_ns, observed.node, isinstance(observed.event, _DOWN))
-        for observed in of_kinds(run.events, *_DOWN, *_UP)
+        for observed in of_kinds(recording.events, *_DOWN, *_UP)
     ]
-    for span, condition in _of_faults(plan, run):
+    for span, condition in _of_faults(plan, recording):
         changes += [(span.begin_ns, condition, True), (span.end_ns, condition, False)]
     return sorted(changes, key=itemgetter(0))
 
 
-def _of_faults(plan: Plan, run: Recording) -> Iterator[tuple[Span, Condition]]:
+def _of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Span, Condition]]:
     """Each cut, start of a server and stall of a disk, with its time."""
-    if not run.faults and not any(of_kinds(run.events, *_DOWN)):
+    if not recording.faults and not any(of_kinds(recording.events, *_DOWN)):
         return
     from splitbrain.experiments.results.harms.causes.links import cuts_of  # lazy: a calm run needs neither
     from splitbrain.experiments.results.harms.causes.starts import starts_of
 
-    for span, cut in cuts_of(plan, run):
+    for span, cut in cuts_of(plan, recording):
         yield span, Condition(cuts=frozenset({cut}))
-    for server, span in starts_of(plan, run):
+    for server, span in starts_of(plan, recording):
         yield span, Condition(starting=frozenset({server}))
-    for fault in run.faults:
-        span = Span(fault.injected_ns, max(fault.injected_ns, run.fault_end_ns(fault)))
+    for fault in recording.faults:
+        span = Span(fault.injected_ns, max(fault.injected_ns, recording.fault_end_ns(fault)))
         if fault.fault in ("disk_full", "read_only"):
             yield span, Condition(stalled=frozenset(fault.nodes))
         elif fault.fault == "slow_fsync":
             sync_ns = _sync_ns(plan, fault)
             if sync_ns < STALL_NS:
                 continue
-            stalled = frozenset(node for node in fault.nodes if sync_ns >= _patience_ns(run, node, span))
+            stalled = frozenset(node for node in fault.nodes if sync_ns >= _patience_ns(recording, node, span))
             # A heal does not shorten the sync that is under way.
             yield Span(span.begin_ns, max(span.end_ns, span.begin_ns + sync_ns)), Condition(stalled=stalled)
 
@@ -132,10 +132,10 @@ def _sync_ns(plan: Plan, fault: FaultRecord) -> int:
     return min((median_ns(getattr(fault_of(step), "time_ns", 0)) for step in steps), default=0)
 
 
-def _patience_ns(run: Recording, node: NodeId, fault: Span) -> int:
+def _patience_ns(recording: Recording, node: NodeId, fault: Span) -> int:
     """From which length a sync is a stall: when it outlasts its fault, or every timeout of its service."""
     fault_ns = fault.end_ns - fault.begin_ns
-    known = run.known_of.get(run.topology.service_of(node))
+    known = recording.known_of.get(recording.topology.service_of(node))
     if known and known.longest_timeout_ns:
         return min(fault_ns, known.longest_timeout_ns)
     return fault_ns

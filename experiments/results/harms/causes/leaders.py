@@ -30,8 +30,8 @@ class LeaderChange(NamedTuple):
     event: Event
 
 
-def changes_of(run: Recording) -> Iterator[LeaderChange]:
-    for observed in of_kinds(run.events, *_KINDS, InGroup, RoleInGroup):
+def changes_of(recording: Recording) -> Iterator[LeaderChange]:
+    for observed in of_kinds(recording.events, *_KINDS, InGroup, RoleInGroup):
         group, event = ALL, observed.event
         if isinstance(event, InGroup):
             group, event = event.group, event.event
@@ -42,7 +42,7 @@ def changes_of(run: Recording) -> Iterator[LeaderChange]:
 class Leaders:
     """Follows the changes of one service. A group counts from its first leader on, until it is merged into another."""
 
-    def __init__(self, run: Recording, part: ServicePlan, changes: Sequence[LeaderChange]) -> None:
+    def __init__(self, recording: Recording, part: ServicePlan, changes: Sequence[LeaderChange]) -> None:
         self._needed = _needed_replicas(part)
         self._replicas: dict[int, set[NodeId]] = defaultdict(set)
         members: dict[int, Configuration] = {}
@@ -51,15 +51,15 @@ class Leaders:
                 self._replicas[group].add(node)
             elif isinstance(event, MembersChanged):
                 members.setdefault(group, event.before)
-        servers = run.topology.services[part.name]
-        known = run.known_of.get(part.name)
+        servers = recording.topology.services[part.name]
+        known = recording.known_of.get(part.name)
         is_multi_raft = known is not None and InGroup in known.system_events
         self._roles: dict[int, Roles] = {}
         for group, replicas in self._replicas.items():
             if is_multi_raft:
                 self._roles[group] = Roles(sorted(replicas), members.get(group, Configuration(tuple(replicas))))
             else:
-                self._roles[group] = Roles(servers, first_members(run, part.name))
+                self._roles[group] = Roles(servers, first_members(recording, part.name))
         if known is None or RoleInGroup not in known.system_events:
             self._replicas[ALL].update(servers)  # a standby may never emit a role
         self._ranges: dict[int, RangeChanged] = {}

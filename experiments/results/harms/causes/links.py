@@ -31,10 +31,10 @@ class LossyLinks(NamedTuple):
     share: float
 
 
-def cuts_of(plan: Plan, run: Recording) -> Iterator[tuple[Span, Cut]]:
+def cuts_of(plan: Plan, recording: Recording) -> Iterator[tuple[Span, Cut]]:
     """The links that delivered hardly any message in time."""
-    for span, trouble in _troubles(plan, run):
-        cut = _ends(trouble, run.topology)
+    for span, trouble in _troubles(plan, recording):
+        cut = _ends(trouble, recording.topology)
         sources, targets = cut
         if not sources or not targets:
             continue
@@ -43,14 +43,14 @@ def cuts_of(plan: Plan, run: Recording) -> Iterator[tuple[Span, Cut]]:
         elif trouble.flap_ns >= LEAST_FLAP_NS:
             yield from ((down, cut) for down in _down_periods(span, trouble.flap_ns))
         elif trouble.delay_ns >= STALL_NS:
-            yield from _cuts_by_delay(plan, run, span, trouble)
+            yield from _cuts_by_delay(plan, recording, span, trouble)
 
 
-def lossy_links(plan: Plan, run: Recording) -> Iterator[LossyLinks]:
-    for span, trouble in _troubles(plan, run):
+def lossy_links(plan: Plan, recording: Recording) -> Iterator[LossyLinks]:
+    for span, trouble in _troubles(plan, recording):
         share = 0.5 if 0 < trouble.flap_ns < LEAST_FLAP_NS else trouble.loss
         if 0 < share < SILENT_LOSS:
-            yield LossyLinks(span, *_ends(trouble, run.topology), share)
+            yield LossyLinks(span, *_ends(trouble, recording.topology), share)
 
 
 def _ends(trouble: LinkTrouble, topology: Topology) -> Cut:
@@ -66,16 +66,16 @@ def _down_periods(span: Span, flap_ns: int) -> Iterator[Span]:
             yield Span(max(span.begin_ns, begin_ns), min(span.end_ns, begin_ns + flap_ns))
 
 
-def _cuts_by_delay(plan: Plan, run: Recording, span: Span, trouble: LinkTrouble) -> Iterator[tuple[Span, Cut]]:
+def _cuts_by_delay(plan: Plan, recording: Recording, span: Span, trouble: LinkTrouble) -> Iterator[tuple[Span, Cut]]:
     """A delay silences a link if it outlasts its fault, or the timeouts at both ends."""
-    timeouts_ns = _timeouts_ns(plan, run)
+    timeouts_ns = _timeouts_ns(plan, recording)
     latency = plan.cluster.latency
     may_overtake = isinstance(latency, Profile) and bool(latency.distribution or latency.one_way)
     queued_ns = 0 if may_overtake else trouble.queued_ns
-    all_sources, all_targets = _ends(trouble, run.topology)
+    all_sources, all_targets = _ends(trouble, recording.topology)
     pairs = product(_by_timeout(all_sources, timeouts_ns), _by_timeout(all_targets, timeouts_ns))
     for (source_timeout_ns, sources), (target_timeout_ns, targets) in pairs:
-        timeout_ns = max(source_timeout_ns, target_timeout_ns) or run.end_ns
+        timeout_ns = max(source_timeout_ns, target_timeout_ns) or recording.end_ns
         patience_ns = min(span.end_ns - span.begin_ns, timeout_ns)
         if trouble.delay_ns >= patience_ns:
             # After the heal, new messages still wait behind the delayed ones.
@@ -88,24 +88,24 @@ def _by_timeout(nodes: Nodes, timeouts_ns: list[int]) -> list[tuple[int, Nodes]]
     return [(timeout_ns, frozenset(alike)) for timeout_ns, alike in neighbours]
 
 
-def _timeouts_ns(plan: Plan, run: Recording) -> list[int]:
+def _timeouts_ns(plan: Plan, recording: Recording) -> list[int]:
     """How long each node may wait for another; 0 if that is not known."""
     timeouts_ns = []
     for part in plan.parts:
-        known = run.known_of.get(part.name)
+        known = recording.known_of.get(part.name)
         timeout_ns = known.longest_timeout_ns if known else 0
         if known and known.quorums:  # its longer times are those of background work
             timeout_ns = part.system.settings.get("timeout_ns") or timeout_ns
         timeouts_ns += [timeout_ns] * part.servers
     client_timeout_ns = max((workload.timeout_ns for workload in workloads_of(plan)), default=0)
-    return timeouts_ns + [client_timeout_ns] * len(run.topology.clients)
+    return timeouts_ns + [client_timeout_ns] * len(recording.topology.clients)
 
 
-def _troubles(plan: Plan, run: Recording) -> Iterator[tuple[Span, LinkTrouble]]:
+def _troubles(plan: Plan, recording: Recording) -> Iterator[tuple[Span, LinkTrouble]]:
     """What each fault did to links, and when."""
-    for fault in run.faults:
-        whole = Span(fault.injected_ns, run.fault_end_ns(fault))
-        for trouble in fault.troubles or troubles_of(_planned_rules(plan, fault, run.topology), *whole):
+    for fault in recording.faults:
+        whole = Span(fault.injected_ns, recording.fault_end_ns(fault))
+        for trouble in fault.troubles or troubles_of(_planned_rules(plan, fault, recording.topology), *whole):
             begin_ns = max(whole.begin_ns, trouble.begin_ns)  # on Ray, a rule takes a while to reach the hosts
             if begin_ns < trouble.end_ns:
                 yield Span(begin_ns, trouble.end_ns), trouble

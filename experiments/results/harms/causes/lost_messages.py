@@ -20,18 +20,18 @@ MOST_MESSAGES = 10  # a request is taken to need at most so many messages, and t
 DEVIATIONS = 3  # chance may raise a count by so many standard deviations
 
 
-def unrepaired_losses(plan: Plan, run: Recording) -> list[LossyLinks]:
+def unrepaired_losses(plan: Plan, recording: Recording) -> list[LossyLinks]:
     """The run's lossy links; none if TCP sends the lost messages again, in the model or between real servers."""
     if plan.cluster.transport == "tcp" or kind_of(plan).has_containers:
         return []
-    return list(lossy_links(plan, run))
+    return list(lossy_links(plan, recording))
 
 
-def lossy_spans(run: Recording, losses: Sequence[LossyLinks], nodes: Nodes, requests: Requests) -> Iterator[Span]:
+def lossy_spans(recording: Recording, losses: Sequence[LossyLinks], nodes: Nodes, requests: Requests) -> Iterator[Span]:
     """When the links between some nodes lost enough messages to explain the timeouts of their requests."""
     on_path = [links for links in losses if links.sources & nodes and links.targets & nodes]
     changes_ns = {at_ns for links in on_path for at_ns in links.span}
-    changes_ns |= {at_ns for fault in run.faults for at_ns in (fault.injected_ns, run.fault_end_ns(fault))}
+    changes_ns |= {at_ns for fault in recording.faults for at_ns in (fault.injected_ns, recording.fault_end_ns(fault))}
     for span in map(Span._make, pairwise(sorted(changes_ns))):
         lost_share = max((links.share for links in on_path if links.span.cut(*span)), default=0)
         if not lost_share:

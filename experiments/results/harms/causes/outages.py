@@ -25,20 +25,20 @@ RECOVERY_NS = SECOND // 10  # a shorter recovery ends no outage, as when a leade
 HANDOVER_NS = SECOND // 2  # enough for a vote between continents
 
 
-def outages_of(plan: Plan, run: Recording) -> tuple[Outage, ...]:
+def outages_of(plan: Plan, recording: Recording) -> tuple[Outage, ...]:
     """The outages in the measured time, in order, each with one span."""
     outages: list[Outage] = []
-    for service in states_of(plan, run):
+    for service in states_of(plan, recording):
         for kind in get_args(OutageKind):
-            outages += _outages(plan, run, service, kind)
+            outages += _outages(plan, recording, service, kind)
     return tuple(sorted(outages, key=lambda outage: outage.spans_ms))
 
 
-def _outages(plan: Plan, run: Recording, service: str, kind: OutageKind) -> Iterator[Outage]:
+def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -> Iterator[Outage]:
     """A service's outages of one kind."""
-    states_by_service = states_of(plan, run)
+    states_by_service = states_of(plan, recording)
     states = states_by_service[service]
-    measured_span = measured(run)
+    measured_span = measured(recording)
     for first, last in _lacking(states, kind):
         lacking_span = Span(states[first].span.begin_ns, states[last].span.end_ns)
         begin_ns = lacking_span.begin_ns if first > 0 else _after_start_ns(states[: last + 1], measured_span)
@@ -48,7 +48,7 @@ def _outages(plan: Plan, run: Recording, service: str, kind: OutageKind) -> Iter
         with_neighbours = states[first - 1 : last + 2]
         if begin_ns >= end_ns or (is_between_leaders and _is_handover(with_neighbours)):
             continue
-        begin_ns = _confirmed_begin_ns(plan, run, service, states[first], Span(begin_ns, end_ns))
+        begin_ns = _confirmed_begin_ns(plan, recording, service, states[first], Span(begin_ns, end_ns))
         if begin_ns >= end_ns:
             continue
         is_whole = Span(begin_ns, end_ns) == lacking_span
@@ -61,14 +61,14 @@ def _outages(plan: Plan, run: Recording, service: str, kind: OutageKind) -> Iter
             is_failover=is_between_leaders and is_whole and _is_failover(with_neighbours),
             lasts_to_end=end_ns == measured_span.end_ns,
             is_of_some_keys=any(state.short_keys for state in states[first : last + 1]),
-            stalled_leaders=tuple(map(run.topology.name, sorted(staying_leaders))),
+            stalled_leaders=tuple(map(recording.topology.name, sorted(staying_leaders))),
         )
 
 
-def _confirmed_begin_ns(plan: Plan, run: Recording, service: str, first_state: ServiceState, span: Span) -> int:
+def _confirmed_begin_ns(plan: Plan, recording: Recording, service: str, first_state: ServiceState, span: Span) -> int:
     """When an outage began, given the answers that clients got in its span; the span's end if those disprove it."""
-    is_stall = not first_state.condition.stalled.isdisjoint(run.topology.services[service])
-    requests = _affected(plan, run, service, span, with_indirect=is_stall)
+    is_stall = not first_state.condition.stalled.isdisjoint(recording.topology.services[service])
+    requests = _affected(plan, recording, service, span, with_indirect=is_stall)
     if not requests:
         return span.begin_ns
     answered_until_ns = _answered_until_ns(merged(requests), span)
@@ -85,17 +85,17 @@ def _staying_leaders(states: Sequence[ServiceState], first: int, last: int) -> N
     return states[first].stalled_leaders.intersection(*during, *after)
 
 
-def _affected(plan: Plan, run: Recording, service: str, span: Span, *, with_indirect: bool) -> list[Requests]:
+def _affected(plan: Plan, recording: Recording, service: str, span: Span, *, with_indirect: bool) -> list[Requests]:
     """The requests that an outage would hit, by group. If clients write, an answered read does not disprove it."""
-    table = table_of(run)
+    table = table_of(recording)
     callers = set()
     for workload in {group.workload for group in table.requests}:
-        services = needed_services(plan, run, workload) if with_indirect else called_services(plan, workload)
+        services = needed_services(plan, recording, workload) if with_indirect else called_services(plan, workload)
         if service in services:
             callers.add(workload)
-    due = {group: rows.due_in(span) for group, rows in table.requests.items() if group.workload in callers}
-    writes = [rows for group, rows in due.items() if group.function not in READS]
-    failed_reads = [rows.where(~rows.served) for group, rows in due.items() if group.function in READS]
+    due = {group: requests.due_in(span) for group, requests in table.requests.items() if group.workload in callers}
+    writes = [requests for group, requests in due.items() if group.function not in READS]
+    failed_reads = [requests.where(~requests.served) for group, requests in due.items() if group.function in READS]
     return writes + failed_reads if writes else list(due.values())
 
 

@@ -66,7 +66,7 @@ class _Timeline:
 
 
 class _BestCauses:
-    """For each row of one group's requests, the cause that held longest. Of two equal ones, the first offered stays."""
+    """For each of one group's requests, the cause that held longest. Of two equal ones, the first offered stays."""
 
     def __init__(self, requests: Requests) -> None:
         self._requests = requests
@@ -82,67 +82,67 @@ class _BestCauses:
         self.causes[is_better] = timeline.first_causes(self._requests)[is_better]
 
     def offer_for_operation(self, cause: Cause, *, due_ns: int, wait_ns: int, held_ns: int) -> None:
-        """Offers the cause of one operation to the rows that may stand for it: due then, and about as long."""
-        for row in range(bisect_left(self._due_ns, due_ns), bisect_right(self._due_ns, due_ns)):
-            is_about_as_long = wait_ns / 2 <= self._ended_ns[row] - due_ns <= 2 * wait_ns
-            if is_about_as_long and held_ns > self._held_ns[row]:
-                self._held_ns[row] = held_ns
-                self.causes[row] = cause
+        """Offers the cause of one operation to the requests that may stand for it: due then, and about as long."""
+        for index in range(bisect_left(self._due_ns, due_ns), bisect_right(self._due_ns, due_ns)):
+            is_about_as_long = wait_ns / 2 <= self._ended_ns[index] - due_ns <= 2 * wait_ns
+            if is_about_as_long and held_ns > self._held_ns[index]:
+                self._held_ns[index] = held_ns
+                self.causes[index] = cause
 
 
 def causes_of(
-    plan: Plan, run: Recording, table: Table, requests: Mapping[Group, Requests]
+    plan: Plan, recording: Recording, table: Table, requests: Mapping[Group, Requests]
 ) -> Mapping[Group, Sequence[Cause | None]]:
-    """A cause or None for each row of a group's requests, answered or not. A group without any may be left out."""
+    """A cause or None for each of a group's requests, answered or not. A group without any may be left out."""
     best_by_group = {group: _BestCauses(group_requests) for group, group_requests in requests.items()}
-    service_timelines = list(_service_timelines(plan, run))
-    needed_by = cache(lambda workload: needed_services(plan, run, workload))
-    cut_off_timelines = cache(lambda region, workload: list(_cut_off_timelines(plan, run, region, workload)))
+    service_timelines = list(_service_timelines(plan, recording))
+    needed_by = cache(lambda workload: needed_services(plan, recording, workload))
+    cut_off_timelines = cache(lambda region, workload: list(_cut_off_timelines(plan, recording, region, workload)))
     for group, best in best_by_group.items():
         for service, timeline in service_timelines + cut_off_timelines(group.region, group.workload):
             if group.function == DELIVERY or service in needed_by(group.workload):
                 best.offer(timeline)
-    for group, timeline in _loss_timelines(plan, run, requests):
+    for group, timeline in _loss_timelines(plan, recording, requests):
         best_by_group[group].offer(timeline)
-    for operation, held_ns, cause in _causes_of_operations(plan, run):
-        group = Group(run.topology.regions[operation.node], operation.workload, operation.function)
+    for operation, held_ns, cause in _causes_of_operations(plan, recording):
+        group = Group(recording.topology.regions[operation.node], operation.workload, operation.function)
         if group in best_by_group:
-            due_ns = operation.intended_ns // table.step_ns * table.step_ns  # rounded down, as in the rows
-            wait_ns = (operation.ended_ns or run.end_ns) - operation.intended_ns
+            due_ns = operation.intended_ns // table.step_ns * table.step_ns  # rounded down, as in the requests
+            wait_ns = (operation.ended_ns or recording.end_ns) - operation.intended_ns
             best_by_group[group].offer_for_operation(cause, due_ns=due_ns, wait_ns=wait_ns, held_ns=held_ns)
     return {group: best.causes.tolist() for group, best in best_by_group.items()}
 
 
 def _loss_timelines(
-    plan: Plan, run: Recording, requests: Mapping[Group, Requests]
+    plan: Plan, recording: Recording, requests: Mapping[Group, Requests]
 ) -> Iterator[tuple[Group, _Timeline]]:
     """For each group, when lossy links on the path of its requests explain their timeouts."""
-    if not run.faults:
+    if not recording.faults:
         return
     # lazy: it takes a fault to lose messages
     from splitbrain.experiments.results.harms.causes.lost_messages import TIMEOUTS, lossy_spans, unrepaired_losses
 
-    lossy_links = unrepaired_losses(plan, run)
+    lossy_links = unrepaired_losses(plan, recording)
     if not lossy_links:
         return
     for group, group_requests in requests.items():
-        nodes = _nodes_on_path(run, group.region, needed_services(plan, run, group.workload))
-        spans = lossy_spans(run, lossy_links, nodes, group_requests)
+        nodes = _nodes_on_path(recording, group.region, needed_services(plan, recording, group.workload))
+        spans = lossy_spans(recording, lossy_links, nodes, group_requests)
         periods = [(span, Cause(kind="lost_messages")) for span in spans]
         if periods:
             yield group, _Timeline(periods, weight=LOSS_WEIGHT, errors=TIMEOUTS)
 
 
-def _nodes_on_path(run: Recording, region: str, services: Iterable[str]) -> Nodes:
+def _nodes_on_path(recording: Recording, region: str, services: Iterable[str]) -> Nodes:
     """The clients of a region, and the servers of some services."""
-    topology = run.topology
+    topology = recording.topology
     clients = frozenset(node for node in topology.clients if topology.regions[node] == region)
     return clients.union(*(topology.services.get(service, ()) for service in services))
 
 
-def _causes_of_operations(plan: Plan, run: Recording) -> Iterator[tuple[Operation, int, Cause]]:
+def _causes_of_operations(plan: Plan, recording: Recording) -> Iterator[tuple[Operation, int, Cause]]:
     """Each operation whose server was silent or starting, with the ns for which that held, and the cause."""
-    states_by_service = states_of(plan, run)
+    states_by_service = states_of(plan, recording)
     all_states = chain.from_iterable(states_by_service.values())
     if not any(any(state.condition) for state in all_states):
         return  # no node was ever down, stalled, cut off or starting
@@ -151,24 +151,24 @@ def _causes_of_operations(plan: Plan, run: Recording) -> Iterator[tuple[Operatio
     )
     from splitbrain.experiments.results.harms.causes.starts import failed_at_starts
 
-    yield from Silences(plan, run, states_by_service)
-    for operation, server, held_ns in failed_at_starts(plan, run):
-        yield operation, held_ns, _starting_cause(run, frozenset({server}))
+    yield from Silences(plan, recording, states_by_service)
+    for operation, server, held_ns in failed_at_starts(plan, recording):
+        yield operation, held_ns, _starting_cause(recording, frozenset({server}))
 
 
-def _starting_cause(run: Recording, servers: Nodes) -> Cause:
-    topology = run.topology
+def _starting_cause(recording: Recording, servers: Nodes) -> Cause:
+    topology = recording.topology
     service = topology.service_of(min(servers)) if len(topology.services) > 1 else ""
     return Cause(kind="starting", service=service, servers=tuple(map(topology.name, sorted(servers))))
 
 
-def _start_timelines(run: Recording, service: str, states: Sequence[ServiceState]) -> Iterator[_Timeline]:
+def _start_timelines(recording: Recording, service: str, states: Sequence[ServiceState]) -> Iterator[_Timeline]:
     """When servers of a service were starting.
 
     That explains any request in an outage that lasts because too few servers are up. While the service works, it
     explains only certain errors: refused connections, and replicas that are taken for dead.
     """
-    servers = frozenset(run.topology.services[service])
+    servers = frozenset(recording.topology.services[service])
     in_outages: list[tuple[Span, Cause]] = []
     while_working: list[tuple[Span, Cause]] = []
     for state in states:
@@ -177,31 +177,31 @@ def _start_timelines(run: Recording, service: str, states: Sequence[ServiceState
             continue
         is_majority_up = 2 * len(servers - state.condition.down - starting) > len(servers)
         if "no_server" in state.lacks or ("no_leader" in state.lacks and not is_majority_up):
-            in_outages.append((state.span, _starting_cause(run, starting)))
+            in_outages.append((state.span, _starting_cause(recording, starting)))
         elif not state.lacks:
-            while_working.append((state.span, _starting_cause(run, starting)))
+            while_working.append((state.span, _starting_cause(recording, starting)))
     if in_outages:
         yield _Timeline(in_outages)
     if while_working:
         yield _Timeline(while_working, errors=START_ERRORS)
 
 
-def _service_timelines(plan: Plan, run: Recording) -> Iterator[tuple[str, _Timeline]]:
+def _service_timelines(plan: Plan, recording: Recording) -> Iterator[tuple[str, _Timeline]]:
     """The starts, the outages and the saturation of each service, with its name. The order decides ties."""
-    states_by_service = states_of(plan, run)
-    outages = outages_of(plan, run)
+    states_by_service = states_of(plan, recording)
+    outages = outages_of(plan, recording)
     for service, states in states_by_service.items():
-        for timeline in _start_timelines(run, service, states):
+        for timeline in _start_timelines(recording, service, states):
             yield service, timeline
         periods = _outage_periods(states, outages, _shown_name(service, states_by_service))
         if periods:
             yield service, _Timeline(periods)
-    saturation = saturation_of(run)
+    saturation = saturation_of(recording)
     # A saturated callee holds up its caller too, so it should win a tie. Files list a caller before its callee.
     for service in sorted(saturation, key=list(states_by_service).index, reverse=True):
         periods = []
         for span, servers in saturation[service]:
-            names = tuple(map(run.topology.name, servers))
+            names = tuple(map(recording.topology.name, servers))
             cause = Cause(kind="saturated", service=_shown_name(service, states_by_service), servers=names)
             periods.append((span, cause))
         yield service, _Timeline(periods, weight=SATURATION_WEIGHT)
@@ -232,9 +232,9 @@ def _outage_periods(
     return sorted(periods, key=itemgetter(0))
 
 
-def _cut_off_timelines(plan: Plan, run: Recording, region: str, workload: str) -> Iterator[tuple[str, _Timeline]]:
+def _cut_off_timelines(plan: Plan, recording: Recording, region: str, workload: str) -> Iterator[tuple[str, _Timeline]]:
     """When a service worked, but no chain of links led from a region's clients to a server that could answer."""
-    topology = run.topology
+    topology = recording.topology
     clients = [node for node in topology.clients if topology.regions[node] == region]
     called_servers = [server for name in called_services(plan, workload) for server in topology.services[name]]
     if not clients or not called_servers:
@@ -245,10 +245,10 @@ def _cut_off_timelines(plan: Plan, run: Recording, region: str, workload: str) -
         entries = frozenset().union(*(condition.reached_by(client, called_servers) for client in clients))
         return condition.connected_to(entries, topology.servers)
 
-    states_by_service = states_of(plan, run)
+    states_by_service = states_of(plan, recording)
     for service, states in states_by_service.items():
         servers = frozenset(topology.services[service])
-        known = run.known_of.get(service)
+        known = recording.known_of.get(service)
         lack_of_reached_servers: OutageKind = "too_few_replicas" if known and known.quorums else "no_leader"
         periods = []
         for state in states:

@@ -13,12 +13,12 @@ from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.span import Span
 
 
-def saturation_of(run: Recording) -> dict[str, list[tuple[Span, tuple[NodeId, ...]]]]:
+def saturation_of(recording: Recording) -> dict[str, list[tuple[Span, tuple[NodeId, ...]]]]:
     """For each service that has any, the times in which the same servers were saturated, in order."""
     changes: dict[str, list[tuple[int, NodeId]]] = defaultdict(list)
-    for node, spans in _spans_by_server(run).items():
+    for node, spans in _spans_by_server(recording).items():
         for begin_ns, end_ns in spans:
-            changes[run.topology.service_of(node)] += [(begin_ns, node), (end_ns, node)]
+            changes[recording.topology.service_of(node)] += [(begin_ns, node), (end_ns, node)]
     return {service: list(_periods(sorted(service_changes))) for service, service_changes in changes.items()}
 
 
@@ -33,10 +33,10 @@ def _periods(changes: list[tuple[int, NodeId]]) -> Iterator[tuple[Span, tuple[No
         since_ns = at_ns
 
 
-def _spans_by_server(run: Recording) -> dict[NodeId, list[Span]]:
+def _spans_by_server(recording: Recording) -> dict[NodeId, list[Span]]:
     """When each server was saturated. Busy spans that touch are joined, and short bursts are left out."""
     joined: dict[NodeId, list[Span]] = defaultdict(list)
-    for node, (begin_ns, end_ns) in _busy_spans(run):
+    for node, (begin_ns, end_ns) in _busy_spans(recording):
         spans = joined[node]
         while spans and spans[-1].end_ns >= begin_ns:
             last = spans.pop()
@@ -53,15 +53,15 @@ def _is_burst(span: Span) -> bool:
     return span.end_ns - span.begin_ns < SATURATED_NS
 
 
-def _busy_spans(run: Recording) -> Iterator[tuple[NodeId, Span]]:
+def _busy_spans(recording: Recording) -> Iterator[tuple[NodeId, Span]]:
     """Each time in which an event shows that a server was busy.
 
     `ServerLoad` covers a second on Ray, and a whole phase on the simulator. Earlier releases have no `Saturated`.
     """
     reported_ns: dict[NodeId, int] = defaultdict(int)
-    for observed in of_kinds(run.events, Saturated, ServerLoad, Worked):
+    for observed in of_kinds(recording.events, Saturated, ServerLoad, Worked):
         now_ns, node = observed.time_ns, observed.node
-        if node not in run.topology.servers:
+        if node not in recording.topology.servers:
             continue
         match observed.event:
             case Saturated(for_ns=for_ns):

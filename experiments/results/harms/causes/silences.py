@@ -53,8 +53,8 @@ class _Wait(NamedTuple):
 class Silences:
     """Finds the silences of a run in which some node was down, stalled or cut off."""
 
-    def __init__(self, plan: Plan, run: Recording, states: Mapping[str, Sequence[ServiceState]]) -> None:
-        self._run = run
+    def __init__(self, plan: Plan, recording: Recording, states: Mapping[str, Sequence[ServiceState]]) -> None:
+        self._recording = recording
         self._states = states
         names = [workload.called for workload in plan.workloads]
         self._workloads = dict(zip(names, workloads_of(plan), strict=True))
@@ -85,7 +85,7 @@ class Silences:
         return Span(min(span.begin_ns for span in spans), max(span.end_ns for span in spans))
 
     def _cause(self, main: NodeId, servers: Nodes, timeout_ns: int, has_retry: bool) -> Cause:
-        topology = self._run.topology
+        topology = self._recording.topology
         return Cause(
             kind="silent_server",
             service=topology.service_of(main) if len(self._states) > 1 else "",
@@ -96,8 +96,8 @@ class Silences:
 
     def _slow_operations(self, span: Span) -> Iterable[Operation]:
         """The operations that overlap a span, and took at least LEAST_NS."""
-        history = self._run.history
-        end_ns = self._run.end_ns
+        history = self._recording.history
+        end_ns = self._recording.end_ns
         if isinstance(history, LongHistory):
             where = "invoke_ns < ? AND coalesce(ended_ns, ?) >= greatest(invoke_ns + ?, ?)"
             return (operation for _, operation in history.placed(where, span.end_ns, end_ns, LEAST_NS, span.begin_ns))
@@ -110,7 +110,7 @@ class Silences:
 
     def _waits_in_vain(self) -> Iterator[tuple[int, _Wait]]:
         """Each wait that got no answer, with the client process on whose behalf it was, in order of their ends."""
-        events = self._run.events
+        events = self._recording.events
         if next(of_kinds(events, Unanswered), None) is None:
             return
         origins: dict[int, int] = {}  # for the process of each call between services, the client process that caused it
@@ -129,7 +129,7 @@ class Silences:
     def _waits(self, operation: Operation, in_vain: Sequence[_Wait]) -> Iterator[_Wait]:
         """The waits of an operation and of its calls, given all on behalf of its process."""
         sent_ns = operation.invoke_ns
-        end_ns = operation.ended_ns or self._run.end_ns
+        end_ns = operation.ended_ns or self._recording.end_ns
         for index in range(bisect_right(in_vain, sent_ns, key=_END_NS), len(in_vain)):
             wait = in_vain[index]
             if wait.begin_ns >= end_ns:
@@ -165,7 +165,7 @@ class Silences:
 
     def _find_silent_states(self, caller: NodeId, server: NodeId) -> list[ServiceState]:
         """The states in which a server is silent, unless they show that no other can answer the caller."""
-        topology = self._run.topology
+        topology = self._recording.topology
         if server not in topology.servers:
             return []
         silent_states = []
@@ -189,10 +189,10 @@ class Silences:
     @cached_property
     def _answers(self) -> dict[str, list[Operation]]:
         """The successful operations of each key; empty if the history is too long for memory."""
-        if isinstance(self._run.history, LongHistory):
+        if isinstance(self._recording.history, LongHistory):
             return {}
         answers = defaultdict(list)
-        for operation in self._run.history:
+        for operation in self._recording.history:
             if operation.outcome == "ok":
                 answers[operation.key].append(operation)
         return answers

@@ -15,15 +15,15 @@ from splitbrain.experiments.measure.recording.span import Span
 _WAITS = ("start_delay_ns", "gossip_settle_ns")  # the settings of Dynamo
 
 
-def starts_of(plan: Plan, run: Recording) -> Iterator[tuple[NodeId, Span]]:
+def starts_of(plan: Plan, recording: Recording) -> Iterator[tuple[NodeId, Span]]:
     """A model starts for as long as its settings and its events say, and a real server until it answers its probe."""
-    lengths_ns = _planned_lengths_ns(plan, run)
-    lengths_ns |= {observed.node: run.end_ns for observed in of_kinds(run.events, Answering)}
+    lengths_ns = _planned_lengths_ns(plan, recording)
+    lengths_ns |= {observed.node: recording.end_ns for observed in of_kinds(recording.events, Answering)}
     if not lengths_ns:
         return
     starts: dict[NodeId, Span] = {}
     kinds = NodeStarted, ProcessRestarted, StartProlonged, Answering, NodeStopped, ProcessExited
-    for observed in of_kinds(run.events, *kinds):
+    for observed in of_kinds(recording.events, *kinds):
         now_ns, node = observed.time_ns, observed.node
         match observed.event:
             case NodeStarted(incarnation=0):
@@ -38,31 +38,31 @@ def starts_of(plan: Plan, run: Recording) -> Iterator[tuple[NodeId, Span]]:
     yield from starts.items()
 
 
-def _planned_lengths_ns(plan: Plan, run: Recording) -> dict[NodeId, int]:
+def _planned_lengths_ns(plan: Plan, recording: Recording) -> dict[NodeId, int]:
     """How long each server of a store with quorums takes to start, by its settings."""
     lengths_ns: dict[NodeId, int] = {}
     for part in plan.parts:
-        known = run.known_of.get(part.name)
+        known = recording.known_of.get(part.name)
         if known and known.quorums:
             length_ns = sum(part.system.settings.get(wait) or 0 for wait in _WAITS)
-            lengths_ns |= dict.fromkeys(run.topology.services[part.name], length_ns)
+            lengths_ns |= dict.fromkeys(recording.topology.services[part.name], length_ns)
     return lengths_ns
 
 
-def failed_at_starts(plan: Plan, run: Recording) -> Iterator[tuple[Operation, NodeId, int]]:
+def failed_at_starts(plan: Plan, recording: Recording) -> Iterator[tuple[Operation, NodeId, int]]:
     """Each operation that failed at a starting server, with that server and how long it overlapped the start."""
     starts: dict[NodeId, list[Span]] = {}
-    for server, span in starts_of(plan, run):
+    for server, span in starts_of(plan, recording):
         if span.begin_ns < span.end_ns:
             starts.setdefault(server, []).append(span)
     if not starts:
         return
-    if isinstance(run.history, LongHistory):
-        failed = (operation for _, operation in run.history.placed("outcome != 'ok'"))
+    if isinstance(recording.history, LongHistory):
+        failed = (operation for _, operation in recording.history.placed("outcome != 'ok'"))
     else:
-        failed = (operation for operation in run.history if operation.outcome != "ok")
+        failed = (operation for operation in recording.history if operation.outcome != "ok")
     for operation in failed:
         if operation.server in starts:
-            end_ns = operation.ended_ns or run.end_ns
+            end_ns = operation.ended_ns or recording.end_ns
             if held_ns := sum(span.cut(operation.invoke_ns, end_ns) for span in starts[operation.server]):
                 yield operation, operation.server, held_ns

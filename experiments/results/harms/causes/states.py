@@ -44,40 +44,40 @@ class _Ability(NamedTuple):
     short_keys: Set[tuple[int, Level]] = frozenset()
 
 
-def states_of(plan: Plan, run: Recording) -> dict[str, list[ServiceState]]:
+def states_of(plan: Plan, recording: Recording) -> dict[str, list[ServiceState]]:
     """For each service, its states from the start of the run to its end."""
-    known = derived_from(run.events)
+    known = derived_from(recording.events)
     if states_of not in known:
-        timeline = dict(conditions(plan, run))
+        timeline = dict(conditions(plan, recording))
         changes = defaultdict(list)
-        for change in changes_of(run):
-            changes[run.topology.service_of(change.node)].append(change)
+        for change in changes_of(recording):
+            changes[recording.topology.service_of(change.node)].append(change)
         known[states_of] = {
-            part.name: list(_states(plan, run, part, timeline, changes[part.name])) for part in plan.parts
+            part.name: list(_states(plan, recording, part, timeline, changes[part.name])) for part in plan.parts
         }
     states: dict[str, list[ServiceState]] = known[states_of]
     return states
 
 
 def _states(
-    plan: Plan, run: Recording, part: ServicePlan, timeline: dict[int, Condition], changes: Sequence[LeaderChange]
+    plan: Plan, recording: Recording, part: ServicePlan, timeline: dict[int, Condition], changes: Sequence[LeaderChange]
 ) -> Iterator[ServiceState]:
     """The states of one service. A new one begins with each condition, each change of a role, and a changed ring."""
-    servers = run.topology.services[part.name]
+    servers = recording.topology.services[part.name]
     # A run that records only roles does not show the members and merges of Raft groups.
-    is_hidden = InGroup in run.unrecorded and InGroup in system_in_plan(plan, part.system).events
+    is_hidden = InGroup in recording.unrecorded and InGroup in system_in_plan(plan, part.system).events
     has_roles = not is_hidden and any(isinstance(change.event, RoleChanged) for change in changes)
-    leaders = Leaders(run, part, changes) if has_roles else None
-    ability_without_leader = _without_leader(plan, run, part)
-    ring_changed_ns = _first_ring_change_ns(run, part)
+    leaders = Leaders(recording, part, changes) if has_roles else None
+    ability_without_leader = _without_leader(plan, recording, part)
+    ring_changed_ns = _first_ring_change_ns(recording, part)
     changes_by_time = defaultdict(list)
     if leaders:
         for change in changes:
             changes_by_time[max(0, change.time_ns)].append(change)
 
-    moments_ns = sorted(at_ns for at_ns in {*timeline, *changes_by_time, ring_changed_ns} if at_ns < run.end_ns)
+    moments_ns = sorted(at_ns for at_ns in {*timeline, *changes_by_time, ring_changed_ns} if at_ns < recording.end_ns)
     condition = Condition()
-    for begin_ns, end_ns in pairwise([*moments_ns, run.end_ns]):
+    for begin_ns, end_ns in pairwise([*moments_ns, recording.end_ns]):
         condition = timeline.get(begin_ns, condition)
         stalled_leaders: Nodes = frozenset()
         if leaders:
@@ -93,20 +93,20 @@ def _states(
         yield ServiceState(Span(begin_ns, end_ns), condition, lacks, answering, ability.short_keys, stalled_leaders)
 
 
-def _first_ring_change_ns(run: Recording, part: ServicePlan) -> int:
+def _first_ring_change_ns(recording: Recording, part: ServicePlan) -> int:
     """When a server first completed a change of its place in a store with quorums; the end of the run if none did.
 
     While it is only joining or leaving, the keys keep their owners.
     """
-    known = run.known_of.get(part.name)
+    known = recording.known_of.get(part.name)
     if not (known and known.quorums):
-        return run.end_ns
-    servers = run.topology.services[part.name]
-    for change in of_kinds(run.events, PlaceChanged):
+        return recording.end_ns
+    servers = recording.topology.services[part.name]
+    for change in of_kinds(recording.events, PlaceChanged):
         assert isinstance(change.event, PlaceChanged)
         if change.node in servers and change.event.place not in ("joining", "leaving"):
             return change.time_ns
-    return run.end_ns
+    return recording.end_ns
 
 
 def _lacks_and_answering(
@@ -123,10 +123,10 @@ def _lacks_and_answering(
     return (), ability.answering - condition.starting
 
 
-def _without_leader(plan: Plan, run: Recording, part: ServicePlan) -> Callable[[Condition, bool], _Ability]:
+def _without_leader(plan: Plan, recording: Recording, part: ServicePlan) -> Callable[[Condition, bool], _Ability]:
     """For a service without a leader: its ability, given a condition and whether it still has its first ring."""
-    servers = run.topology.services[part.name]
-    known = run.known_of.get(part.name)
+    servers = recording.topology.services[part.name]
+    known = recording.known_of.get(part.name)
     kind = system_in_plan(plan, part.system)
     needed = 0  # servers that must reach each other
     if known and known.has_voters:
@@ -148,7 +148,7 @@ def _without_leader(plan: Plan, run: Recording, part: ServicePlan) -> Callable[[
         has_members = part.system.settings.get("spares", 0) < len(servers)
         if has_first_ring and has_members and issubclass(kind.settings_type, DynamoSettings):
             settings = settings_from(part.system.settings, kind.settings_type)
-            replicas = Replicas(plan, run.topology, part.name, settings)
+            replicas = Replicas(plan, recording.topology, part.name, settings)
             short, coordinators = replicas.under(condition)
             if not up or replicas.are_all_keys(short):
                 return _Ability({"too_few_replicas"})

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Mask, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.store.harms import Harm
 
 
@@ -27,30 +27,32 @@ class Classes(NamedTuple):
         return self.failed + self.refused + self.answered
 
 
-def classify(run: Evidence, harms: Iterable[Harm] = ()) -> Classes:
-    """The classes of each row's requests.
+def classify(evidence: Evidence, harms: Iterable[Harm] = ()) -> Classes:
+    """The classes of the requests at each index.
 
     An answer is slow if it exceeds its workload's `late_margin`, or belongs to a slowdown among `harms`.
     """
-    facts, rows = run
-    is_slow = rows.late > 0
+    facts, requests = evidence
+    is_slow = requests.late > 0
     for harm in harms:
         for group, limit_ms in zip(harm.users, harm.slow_from_ms, strict=False):
             if limit_ms is not None:
-                of_group = rows.of(frozenset([facts.users.index(group)]))
-                over_limit = of_group[rows.waits_ns[of_group] / 1e6 >= limit_ms]
-                is_slow[over_limit] |= is_during(harm, rows.where(over_limit))
-    refused = run.refusals()
-    stale = np.minimum(rows.stale, rows.answered - refused)
-    fresh = rows.answered - refused - stale
+                of_group = requests.of(frozenset([facts.users.index(group)]))
+                over_limit = of_group[requests.waits_ns[of_group] / 1e6 >= limit_ms]
+                is_slow[over_limit] |= is_during(harm, requests.where(over_limit))
+    refused = evidence.refusals()
+    stale = np.minimum(requests.stale, requests.answered - refused)
+    fresh = requests.answered - refused - stale
     slow = np.where(is_slow, fresh, 0)
-    return Classes(failed=rows.sizes - rows.answered, refused=refused, stale=stale, slow=slow, fine=fresh - slow)
+    return Classes(
+        failed=requests.sizes - requests.answered, refused=refused, stale=stale, slow=slow, fine=fresh - slow
+    )
 
 
-def is_during(harm: Harm, rows: RequestRows) -> Mask:
-    """The rows that were due in a harm's spans. A total outage also has those that were in flight as it began."""
+def is_during(harm: Harm, requests: RequestColumns) -> Mask:
+    """The requests that were due in a harm's spans. A total outage also has those that were in flight as it began."""
     begins_ns, ends_ns = np.rint(np.reshape(harm.spans_ms, (-1, 2)).T * 1e6)
     # A request meets a span if more spans have begun than have ended.
-    spans_begun = begins_ns.searchsorted(rows.ended_ns if harm.is_total else rows.due_ns, "right")
-    spans_ended = ends_ns.searchsorted(rows.due_ns, "right")
+    spans_begun = begins_ns.searchsorted(requests.ended_ns if harm.is_total else requests.due_ns, "right")
+    spans_ended = ends_ns.searchsorted(requests.due_ns, "right")
     return np.asarray(spans_begun > spans_ended)

@@ -6,7 +6,7 @@ poll or dequeue are no consumers here: their workload decides how long a message
 
 import heapq
 import math
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
 from operator import itemgetter
@@ -29,7 +29,7 @@ from splitbrain.experiments.results.store.harms import DELIVERY
 
 NEVER_DELIVERED = "never delivered"
 SENDS = {"messages": "send", "orders": "add"}  # by model: the function whose value goes on to a consumer
-WAITS_PER_DOUBLING = 16  # in a very long run, the waits of a row are within 5%
+WAITS_PER_DOUBLING = 16  # in a very long run, the waits at one index are within 5%
 
 
 class Deliveries(NamedTuple):
@@ -45,78 +45,82 @@ def deliveries_of(recording: Recording, table: Table) -> dict[Group, Requests]:
 
 
 @once_per_history
-def deliveries_in(run: Recording) -> Deliveries | None:
+def deliveries_in(recording: Recording) -> Deliveries | None:
     """None if a whole recording has no messages, or does not show when consumers get them."""
-    if SENDS.keys().isdisjoint(run.models.values()) or CallBegan in run.unrecorded:
+    if SENDS.keys().isdisjoint(recording.models.values()) or CallBegan in recording.unrecorded:
         return None
     with suppress(TypeError, LookupError):  # a user's class may give values of any shape
-        return _deliveries(run)
+        return _deliveries(recording)
     return None
 
 
-def _deliveries(run: Recording) -> Deliveries | None:
-    rows = _Rows(run)
+def _deliveries(recording: Recording) -> Deliveries | None:
+    messages = _Messages(recording)
     waiting: dict[Value, Operation] = {}  # the sends of the messages that no consumer has got yet
     first_delivery_ns = None
-    for at_ns, message, send in heapq.merge(_sends(run), _takes(run), key=itemgetter(0)):
+    for at_ns, message, send in heapq.merge(_sends(recording), _takes(recording), key=itemgetter(0)):
         if send:
             waiting[message] = send
         elif delivered := waiting.pop(message, None):
-            rows.add(delivered, got_ns=at_ns)
+            messages.add(delivered, got_ns=at_ns)
             if first_delivery_ns is None:
                 first_delivery_ns = at_ns
     # Without any delivery, only a fault in a system that is known to have consumers shows that some were due.
-    if first_delivery_ns is None and not (run.faults and EventTaken in (run.system_events or ())):
+    if first_delivery_ns is None and not (recording.faults and EventTaken in (recording.system_events or ())):
         return None
-    if waiting and not waiting.keys().isdisjoint(_effects(run)):  # some consumer works without `take`
+    if waiting and not waiting.keys().isdisjoint(_effects(recording)):  # some consumer works without `take`
         return None
     for send in waiting.values():
-        rows.add(send, got_ns=None)
-    return Deliveries(_judged_requests(run, rows, first_delivery_ns))
+        messages.add(send, got_ns=None)
+    return Deliveries(_judged_requests(recording, messages, first_delivery_ns))
 
 
-def _judged_requests(run: Recording, rows: "_Rows", first_delivery_ns: int | None) -> dict[Group, Requests]:
-    """Each group's rows, of which those are `served` that came in time, or that might still have come in time."""
-    disturbed_ns = min([run.end_ns, *run.rate_changes_ns, *(fault.earliest_ns for fault in run.faults)])
+def _judged_requests(
+    recording: Recording, messages: "_Messages", first_delivery_ns: int | None
+) -> dict[Group, Requests]:
+    """Each group's requests, of which those are `served` that came in time, or that might still have come in time."""
+    disturbed_ns = min(
+        [recording.end_ns, *recording.rate_changes_ns, *(fault.earliest_ns for fault in recording.faults)]
+    )
     started_ns = 0
     if first_delivery_ns is not None and first_delivery_ns <= disturbed_ns:
         started_ns = first_delivery_ns  # consumers need a while to start, which is no harm
     by_group = {}
-    for group, requests in rows.requests():
+    for group, requests in messages.requests():
         requests = requests.where((requests.due_ns >= started_ns) | ~requests.answered)
         if not len(requests.sizes):
             continue
-        margin_ns = run.late_margins_ns.get(group.workload, LATE_MARGIN_NS)
+        margin_ns = recording.late_margins_ns.get(group.workload, LATE_MARGIN_NS)
         came_in_time = requests.ended_ns - requests.due_ns <= _usual_wait_ns(requests, disturbed_ns) + margin_ns
-        lately_ns = run.end_ns - margin_ns
+        lately_ns = recording.end_ns - margin_ns
         may_still_come = requests.due_ns >= lately_ns - _longest_wait_ns(requests, disturbed_ns, lately_ns)
         by_group[group] = requests._replace(served=np.where(requests.answered, came_in_time, may_still_come))
     return by_group
 
 
-def _sends(run: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
+def _sends(recording: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
     """The time in ns, the message and the operation of each acknowledged send."""
-    functions = {name: SENDS[model] for name, model in run.models.items() if model in SENDS}
-    for send in of_functions(of_workloads(run.history, functions), *SENDS.values()):
+    functions = {name: SENDS[model] for name, model in recording.models.items() if model in SENDS}
+    for send in of_functions(of_workloads(recording.history, functions), *SENDS.values()):
         if send.outcome == "ok" and send.function == functions[send.workload]:
             yield send.invoke_ns, send.value, send
 
 
-def _takes(run: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
+def _takes(recording: Recording) -> Iterator[tuple[int, Value, Operation | None]]:
     """The time in ns and the message of each `take`. The None tells it from a send, with which it is merged."""
-    for observed in of_kinds(run.events, CallBegan):
+    for observed in of_kinds(recording.events, CallBegan):
         call = observed.event
         if isinstance(call, CallBegan) and call.function == "take":
             yield observed.time_ns, call.value, None
 
 
-def _effects(run: Recording) -> Iterator[Value]:
+def _effects(recording: Recording) -> Iterator[Value]:
     """The messages whose effects each workload's last read shows."""
-    for name, model in run.models.items():
+    for name, model in recording.models.items():
         if model not in SENDS:
             continue
         last_result: Any = None
-        for read in of_functions(of_workloads(run.history, [name]), "read"):
+        for read in of_functions(of_workloads(recording.history, [name]), "read"):
             last_result = read.result or last_result
         if last_result:  # a read of `orders` gives the orders, and then their events
             yield from last_result[1] if model == "orders" else last_result
@@ -136,33 +140,42 @@ def _longest_wait_ns(requests: Requests, disturbed_ns: int, lately_ns: int) -> i
     return int((requests.ended_ns - requests.due_ns)[is_counted].max(initial=0))
 
 
-class _Rows:
-    """Collects the rows of `Requests`. In a very long run, messages that were sent and got together share one."""
+class _Alike(NamedTuple):
+    """What the messages that count at one index have in common."""
 
-    def __init__(self, run: Recording) -> None:
-        self._run = run
-        self._step_ns = resolution_ns(run)
-        # A row is a list of `due_ns`, `ended_ns`, its number of messages, and whether a consumer got them.
-        self._rows: dict[Group, dict[tuple[int, int, bool], list[int]]] = defaultdict(dict)
+    due_ns: int
+    wait_class: int
+    is_delivered: bool
 
-    def group(self, send: Operation) -> Group:
-        return Group(self._run.topology.regions[send.node], send.workload, DELIVERY)
+
+class _Messages:
+    """Collects messages as `Requests`. In a very long run, those that were sent and got together share an index."""
+
+    def __init__(self, recording: Recording) -> None:
+        self._recording = recording
+        self._step_ns = resolution_ns(recording)
+        self._counts: dict[Group, Counter[_Alike]] = defaultdict(Counter)
+        self._ended_ns: dict[Group, dict[_Alike, int]] = defaultdict(dict)  # of the first of those that are alike
 
     def add(self, send: Operation, *, got_ns: int | None) -> None:
-        if send.invoke_ns >= self._run.asked_until_ns:
+        if send.invoke_ns >= self._recording.asked_until_ns:
             return
         due_ns = send.invoke_ns // self._step_ns * self._step_ns
-        is_got = got_ns is not None
-        wait_ns = (self._run.end_ns if got_ns is None else got_ns) - send.invoke_ns
+        wait_ns = (self._recording.end_ns if got_ns is None else got_ns) - send.invoke_ns
         wait_class = wait_ns if self._step_ns == 1 else int(math.log2(max(1, wait_ns)) * WAITS_PER_DOUBLING)
-        rows = self._rows[self.group(send)]
-        row = rows.setdefault((due_ns, wait_class, is_got), [due_ns, due_ns + wait_ns, 0, is_got])
-        row[2] += 1  # its number of messages
+        alike = _Alike(due_ns, wait_class, is_delivered=got_ns is not None)
+        group = Group(self._recording.topology.regions[send.node], send.workload, DELIVERY)
+        self._counts[group][alike] += 1
+        self._ended_ns[group].setdefault(alike, due_ns + wait_ns)
 
     def requests(self) -> Iterator[tuple[Group, Requests]]:
-        """Each group's rows, all of which count as served."""
-        for group in sorted(self._rows):
-            due_ns, ended_ns, counts, got = np.array(sorted(self._rows[group].values()), np.int64).T
+        """Each group's requests, all of which count as served."""
+        for group in sorted(self._counts):
+            in_order = sorted(
+                (alike.due_ns, self._ended_ns[group][alike], count, alike.is_delivered)
+                for alike, count in self._counts[group].items()
+            )
+            due_ns, ended_ns, counts, got = np.array(in_order, np.int64).T
             sizes = counts.astype(np.int32)
             answered = got > 0
             outcomes = np.where(answered, OK, UNKNOWN).astype(np.int8)

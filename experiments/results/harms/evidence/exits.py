@@ -34,7 +34,7 @@ class _ExitKey(NamedTuple):
     status: int
 
 
-def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[Exit]:
+def exits_of(recording: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[Exit]:
     """An `Exit` for each server, status and step that it followed. Those before the run are counted apart.
 
     Args:
@@ -42,8 +42,8 @@ def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Itera
     """
     alike: dict[_ExitKey, list[Exit]] = {}
     draining: set[NodeId] = set()
-    restarted = {(seen.node, seen.time_ns) for server in restarted_exits(run).values() for seen in server.exits}
-    for seen in of_kinds(run.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
+    restarted = {(seen.node, seen.time_ns) for server in restarted_exits(recording).values() for seen in server.exits}
+    for seen in of_kinds(recording.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
         match seen.event:
             case NodeDraining():
                 draining.add(seen.node)
@@ -54,7 +54,7 @@ def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Itera
             case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
                 fault, row = step_at(seen.time_ns) if seen.time_ns > 0 else ("", NO_ROW)
                 ended = Exit(
-                    server=run.topology.name(seen.node),
+                    server=recording.topology.name(seen.node),
                     status=status,
                     count=1,
                     at_ms=seen.time_ns / 1e6,
@@ -69,18 +69,20 @@ def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Itera
         yield replace(alike[key][0], count=len(alike[key]))
 
 
-def first_start_losses(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[FirstStartLoss]:
+def first_start_losses(recording: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[FirstStartLoss]:
     """Each loss of the files of a first start, in the row of its loss of power. `step_at` is as for `exits_of`."""
-    for seen in of_kinds(run.events, FirstFilesLost):
+    for seen in of_kinds(recording.events, FirstFilesLost):
         assert isinstance(seen.event, FirstFilesLost)
-        _, row = step_at(power_cut_ns(run, seen.node, seen.time_ns))
-        files = _named_files(seen.event.paths, _next_failure_log(run, seen.node, seen.time_ns)) or seen.event.files
-        yield FirstStartLoss(server=run.topology.name(seen.node), files=files, row=row)
+        _, row = step_at(power_cut_ns(recording, seen.node, seen.time_ns))
+        files = (
+            _named_files(seen.event.paths, _next_failure_log(recording, seen.node, seen.time_ns)) or seen.event.files
+        )
+        yield FirstStartLoss(server=recording.topology.name(seen.node), files=files, row=row)
 
 
-def _next_failure_log(run: Recording, node: NodeId, since_ns: int) -> str:
+def _next_failure_log(recording: Recording, node: NodeId, since_ns: int) -> str:
     """The last output of a server when it next exited or was not ready; "" if it did neither."""
-    for seen in of_kinds(run.events, ProcessExited, ServerNotReady):
+    for seen in of_kinds(recording.events, ProcessExited, ServerNotReady):
         if seen.node == node and seen.time_ns >= since_ns and isinstance(seen.event, ProcessExited | ServerNotReady):
             return seen.event.log
     return ""

@@ -11,7 +11,7 @@ import msgspec
 import numpy as np
 
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestColumns
 from splitbrain.experiments.results.store.folder import EVIDENCE
 
 VERSION = 6  # a file of another version is ignored
@@ -22,7 +22,7 @@ _COLUMN = np.dtype("<i8")
 class _File(msgspec.Struct, frozen=True):
     version: int
     facts: Facts
-    rows: bytes
+    requests: bytes = msgspec.field(name="rows")  # its key in the files of all releases
 
 
 def write_evidence(folder: Path, evidence: Evidence) -> None:
@@ -40,7 +40,7 @@ def read_evidence(folder: Path) -> Evidence | None:
 
 def packed(evidence: Evidence) -> bytes:
     """The content of the file."""
-    stored = _File(VERSION, evidence.facts, np.array(evidence.rows, _COLUMN).tobytes())
+    stored = _File(VERSION, evidence.facts, np.array(evidence.requests, _COLUMN).tobytes())
     return zlib.compress(msgspec.msgpack.encode(stored, order="deterministic"), 1)
 
 
@@ -48,8 +48,10 @@ def unpacked(content: bytes) -> Evidence | None:
     """None if the content is damaged, or of another version."""
     try:
         stored = msgspec.msgpack.decode(zlib.decompress(content), type=_File)
-        rows = RequestRows._make(np.frombuffer(stored.rows, _COLUMN).reshape(len(RequestRows._fields), -1))
+        requests = RequestColumns._make(
+            np.frombuffer(stored.requests, _COLUMN).reshape(len(RequestColumns._fields), -1)
+        )
     except (ValueError, zlib.error, msgspec.DecodeError):
         return None
     is_as_good = stored.version in _WITH_LESS_ON_LOSSES and not stored.facts.losses
-    return Evidence(stored.facts, rows) if stored.version == VERSION or is_as_good else None
+    return Evidence(stored.facts, requests) if stored.version == VERSION or is_as_good else None

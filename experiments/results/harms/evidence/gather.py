@@ -1,6 +1,6 @@
 """The evidence of a run: all that the search for harms needs of its recording.
 
-It has two parts. `RequestRows` is a table of the users' requests, and `Facts` has the rest, such as faults and outages.
+It has two parts. `RequestColumns` has the users' requests, and `Facts` has the rest, such as faults and outages.
 Neither depends on the baseline against which the run is measured, so both can be stored with the run.
 """
 
@@ -58,16 +58,16 @@ REFUSED = "refused: "  # how the error of a refusal begins
 SLACK_NS = 100_000_000  # a harm may seem to begin before its step: requests are in flight, and clocks differ
 
 
-class RequestRows(NamedTuple):
+class RequestColumns(NamedTuple):
     """The requests of all users as columns, in the order in which they were due.
 
-    A row is one request. In a very long run it stands for several alike, as in `Requests`.
+    Each index stands for one request. In a very long run it stands for several alike, as in `Requests`.
     """
 
     users: Column  # an index into `Facts.users`
     due_ns: Column
     ended_ns: Column
-    sizes: Column  # how many requests the row stands for
+    sizes: Column  # how many requests the index stands for
     answered: Column  # how many of them got an answer
     late: Column  # how many got it only after the workload's `late_margin`
     stale: Column  # how many got a stale answer
@@ -83,12 +83,12 @@ class RequestRows(NamedTuple):
     def is_mostly_lag(self) -> Mask:
         return np.asarray((self.lag_ns > 0) & (self.lag_ns >= EXPLAINS * self.waits_ns))
 
-    def where(self, chosen: slice | NDArray[np.bool_] | Indexes) -> "RequestRows":
-        """The rows that a slice, a mask or some indexes choose."""
-        return RequestRows._make(column[chosen] for column in self)
+    def where(self, chosen: slice | NDArray[np.bool_] | Indexes) -> "RequestColumns":
+        """The requests that a slice, a mask or some indexes choose."""
+        return RequestColumns._make(column[chosen] for column in self)
 
     def of(self, users: UserSet, span: Span | None = None) -> Indexes:
-        """The indexes of some users' rows: of all, or of those that were due in a span."""
+        """The indexes of some users' requests: of all, or of those that were due in a span."""
         first, stop = self.due_ns.searchsorted(span) if span else (0, len(self.users))
         is_chosen = _mask_of(users).take(self.users[first:stop], mode="clip")
         return is_chosen.nonzero()[0] + int(first)
@@ -202,25 +202,25 @@ class Evidence(NamedTuple):
     """A run's requests, and the facts beside them."""
 
     facts: Facts
-    rows: RequestRows
+    requests: RequestColumns
 
     def ended_undisturbed(self) -> Mask:
-        """The rows that ended before the first fault or change of load."""
-        return self.rows.ended_ns < (np.inf if self.facts.disturbed_ns is None else self.facts.disturbed_ns)
+        """The requests that ended before the first fault or change of load."""
+        return self.requests.ended_ns < (np.inf if self.facts.disturbed_ns is None else self.facts.disturbed_ns)
 
     def measured_groups(self) -> list[int]:
         """The indexes into `Facts.users`, without the groups of a load that has ended within the warm-up.
 
         The clients of a closed loop never stop, but they may wait for all of the measured time.
         """
-        sending = set(np.unique(self.rows.users[self.rows.due_ns >= self.facts.span.begin_ns]).tolist())
+        sending = set(np.unique(self.requests.users[self.requests.due_ns >= self.facts.span.begin_ns]).tolist())
         groups = enumerate(self.facts.users)
         return [index for index, group in groups if index in sending or group.workload in self.facts.closed_loops]
 
     def refusals(self) -> Column:
-        """For each row, how many requests a service answered with a refusal. A failed compare is no refusal."""
+        """At each index, how many requests a service answered with a refusal. A failed compare is no refusal."""
         is_refusal = np.array([error.startswith(REFUSED) for error in self.facts.errors])
-        return np.asarray(self.rows.answered * is_refusal[self.rows.errors])
+        return np.asarray(self.requests.answered * is_refusal[self.requests.errors])
 
 
 def evidence_of(
@@ -241,8 +241,8 @@ def evidence_of(
         table = table_by_last_writes(before_wait, overwriting)
     else:
         table = table_of(before_wait)
-    requests = {**table.requests, **deliveries_of(recording, table)}
-    facts, rows = evidence_of_requests(before_wait, table, requests, causes_of(plan, before_wait, table, requests))
+    by_group = {**table.requests, **deliveries_of(recording, table)}
+    facts, requests = evidence_of_requests(before_wait, table, by_group, causes_of(plan, before_wait, table, by_group))
     facts = replace(
         facts,
         outages=outages_of(plan, before_wait),
@@ -264,48 +264,50 @@ def evidence_of(
             with_lag,  # lazy: only hosts on Ray have lag
         )
 
-        facts, rows = with_lag(Evidence(facts, rows), plan, recording, metrics)
-    return Evidence(_with_outages_by_step(facts), rows)
+        facts, requests = with_lag(Evidence(facts, requests), plan, recording, metrics)
+    return Evidence(_with_outages_by_step(facts), requests)
 
 
 def evidence_of_requests(
-    run: Recording,
+    recording: Recording,
     table: Table,
-    requests: Mapping[Group, Requests],
-    causes: Mapping[Group, Sequence[Cause | None]],
+    requests_by_group: Mapping[Group, Requests],
+    causes_by_group: Mapping[Group, Sequence[Cause | None]],
 ) -> Evidence:
     """The evidence without outages and losses, which is enough to classify requests."""
-    rows, distinct_errors, distinct_causes = _request_rows(requests, causes)
+    requests, distinct_errors, distinct_causes = _request_columns(requests_by_group, causes_by_group)
     facts = Facts(
         span=table.span,
-        faults=_faults_and_load_changes(run, table),
+        faults=_faults_and_load_changes(recording, table),
         step_ns=table.step_ns,
-        users=tuple(UserGroup(*group) for group in requests),
+        users=tuple(UserGroup(*group) for group in requests_by_group),
         closed_loops=frozenset(table.closed_loops),
         errors=distinct_errors,
         causes=distinct_causes,
         outages=(),
         losses=None,
-        planned={fault_label(step, occurrence): _planned(fault) for step, occurrence, fault in numbered(run.faults)},
-        idle_spans={name: tuple(map(Span._make, spans)) for name, spans in run.idle_spans.items()},
+        planned={
+            fault_label(step, occurrence): _planned(fault) for step, occurrence, fault in numbered(recording.faults)
+        },
+        idle_spans={name: tuple(map(Span._make, spans)) for name, spans in recording.idle_spans.items()},
     )
-    return Evidence(facts, rows)
+    return Evidence(facts, requests)
 
 
-def _request_rows(
+def _request_columns(
     requests_by_group: Mapping[Group, Requests], causes_by_group: Mapping[Group, Sequence[Cause | None]]
-) -> tuple[RequestRows, tuple[str, ...], tuple[Cause | None, ...]]:
+) -> tuple[RequestColumns, tuple[str, ...], tuple[Cause | None, ...]]:
     """The requests of all groups in one table, and the errors and the causes to which its indexes refer."""
     error_indexes: dict[str, int] = {"": 0}
     cause_indexes: dict[Cause | None, int] = {None: 0}
-    tables = [np.zeros((len(RequestRows._fields), 0), np.int64)]  # so that a run without requests has empty columns
+    tables = [np.zeros((len(RequestColumns._fields), 0), np.int64)]  # so that a run without requests has empty columns
     for group_index, (group, requests) in enumerate(requests_by_group.items()):
-        row_count = len(requests.sizes)
+        count = len(requests.sizes)
         errors = _errors(requests).tolist()
-        causes = causes_by_group.get(group, [None] * row_count)
+        causes = causes_by_group.get(group, [None] * count)
         answered = requests.sizes * requests.answered
-        columns = RequestRows(
-            users=np.full(row_count, group_index),
+        columns = RequestColumns(
+            users=np.full(count, group_index),
             due_ns=requests.due_ns,
             ended_ns=requests.ended_ns,
             sizes=requests.sizes.astype(np.int64),
@@ -314,22 +316,22 @@ def _request_rows(
             stale=requests.stale.astype(np.int64),
             errors=np.array([error_indexes.setdefault(error, len(error_indexes)) for error in errors]),
             causes=np.array([cause_indexes.setdefault(cause, len(cause_indexes)) for cause in causes]),
-            lag_ns=np.zeros(row_count, np.int64),
+            lag_ns=np.zeros(count, np.int64),
         )
         tables.append(np.array(columns, np.int64)[:, _is_awaited(requests)])
-    rows = RequestRows._make(np.concatenate(tables, axis=1))
-    in_order = rows.where(np.argsort(rows.due_ns, kind="stable"))
+    unordered = RequestColumns._make(np.concatenate(tables, axis=1))
+    in_order = unordered.where(np.argsort(unordered.due_ns, kind="stable"))
     return in_order, tuple(error_indexes), tuple(cause_indexes)
 
 
 def _is_awaited(requests: Requests) -> Mask:
-    """False for the rows that count as served without an answer: nobody waited for those, so they show nothing."""
+    """False for the requests that count as served without an answer: nobody waited for those, so they show nothing."""
     return requests.answered | ~requests.served
 
 
-def _faults_and_load_changes(run: Recording, table: Table) -> tuple[FaultSpan, ...]:
+def _faults_and_load_changes(recording: Recording, table: Table) -> tuple[FaultSpan, ...]:
     """All that began before the end of the measured time, in order. A change of load is a fault without length."""
-    load_changes = [FaultSpan(LOAD_CHANGE, 1, Span(at_ns, at_ns)) for at_ns in run.measured_changes_ns]
+    load_changes = [FaultSpan(LOAD_CHANGE, 1, Span(at_ns, at_ns)) for at_ns in recording.measured_changes_ns]
     faults = [fault for fault in (*table.faults, *load_changes) if fault.span.begin_ns < table.span.end_ns]
     return tuple(sorted(faults, key=lambda fault: fault.span.begin_ns))
 
@@ -345,7 +347,7 @@ def _planned(fault: FaultRecord) -> Planned:
     )
 
 
-def _with_replies_and_exits(facts: Facts, plan: Plan, run: Recording) -> Facts:
+def _with_replies_and_exits(facts: Facts, plan: Plan, recording: Recording) -> Facts:
     from splitbrain.experiments.results.harms.evidence.exits import (  # lazy: only real servers have these
         exits_of,
         first_start_losses,
@@ -359,7 +361,7 @@ def _with_replies_and_exits(facts: Facts, plan: Plan, run: Recording) -> Facts:
             return "", NO_ROW
         return facts.fault_before(felt_ns), facts.turns.at(felt_ns).row
 
-    replies = tuple(first_replies(plan, run))
+    replies = tuple(first_replies(plan, recording))
     losses = facts.losses
     if losses:
         losses = tuple(replace(loss, reply=nothing_found(replies, loss.users)) for loss in losses)
@@ -367,8 +369,8 @@ def _with_replies_and_exits(facts: Facts, plan: Plan, run: Recording) -> Facts:
         facts,
         replies=replies,
         losses=losses,
-        exits=tuple(exits_of(run, step_at)),
-        first_start_losses=tuple(first_start_losses(run, step_at)),
+        exits=tuple(exits_of(recording, step_at)),
+        first_start_losses=tuple(first_start_losses(recording, step_at)),
     )
 
 
@@ -382,7 +384,7 @@ def _is_kept_whole(table: Table) -> bool:
 
 
 def _errors(requests: Requests) -> NDArray[np.object_]:
-    """The error of each row. A request that failed without one was never sent."""
+    """The error of each request. One that failed without one was never sent."""
     is_unsent = (requests.outcomes == FAILED) & (requests.errors == "")
     return np.where(is_unsent, NEVER_SENT, requests.errors)
 

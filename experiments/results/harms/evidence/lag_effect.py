@@ -12,7 +12,7 @@ import numpy as np
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestColumns
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import HOST_LAG
@@ -31,13 +31,13 @@ NEAR_TIMEOUT = 0.1
 _FIELDS_OF_USERS = {"region": "region", "workload": "workload", "op": "function"}  # by label
 
 
-def lag_factors(run: Evidence, names: Iterable[str], phases: Mapping[str, Span]) -> dict[str, float]:
+def lag_factors(evidence: Evidence, names: Iterable[str], phases: Mapping[str, Span]) -> dict[str, float]:
     """The factor of each of these metrics that is one of the run's requests; none if no request had lag.
 
     Args:
         phases: by their labels, such as `during=crash`.
     """
-    if not run.rows.lag_ns.any():
+    if not evidence.requests.lag_ns.any():
         return {}
     names_by_labels: dict[tuple[tuple[str, str], ...], list[MetricName]] = defaultdict(list)
     for name in map(MetricName.parse, names):
@@ -45,17 +45,19 @@ def lag_factors(run: Evidence, names: Iterable[str], phases: Mapping[str, Span])
             names_by_labels[name.labels].append(name)
     factors: dict[str, float] = {}
     for labels, labelled_names in names_by_labels.items():
-        requests = _requests_with(labels, run, phases)
+        requests = _requests_with(labels, evidence, phases)
         if requests is not None and requests.answered.any():
-            workloads = {run.facts.users[index].workload for index in np.unique(requests.users)}
-            by_metric = _factors_of(requests, is_closed=not workloads.isdisjoint(run.facts.closed_loops))
+            workloads = {evidence.facts.users[index].workload for index in np.unique(requests.users)}
+            by_metric = _factors_of(requests, is_closed=not workloads.isdisjoint(evidence.facts.closed_loops))
             factors |= {str(name): by_metric[name.metric] for name in labelled_names}
     return factors
 
 
-def _requests_with(labels: Iterable[tuple[str, str]], run: Evidence, phases: Mapping[str, Span]) -> RequestRows | None:
+def _requests_with(
+    labels: Iterable[tuple[str, str]], evidence: Evidence, phases: Mapping[str, Span]
+) -> RequestColumns | None:
     """The measured requests that a metric's labels select; None for a label that they lack, such as `service`."""
-    facts, rows = run
+    facts, requests = evidence
     is_chosen = np.array([group.function != DELIVERY for group in facts.users], bool)
     span = facts.span
     for label, value in labels:
@@ -65,11 +67,11 @@ def _requests_with(labels: Iterable[tuple[str, str]], run: Evidence, phases: Map
             span = phases[f"{label}={value}"]
         else:
             return None
-    due = rows.where(slice(*rows.due_ns.searchsorted(span)))
+    due = requests.where(slice(*requests.due_ns.searchsorted(span)))
     return due.where(is_chosen[due.users])
 
 
-def _factors_of(requests: RequestRows, *, is_closed: bool) -> dict[str, float]:
+def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float]:
     """By metric, the factors for some requests, of which one at least was answered."""
     answers = requests.where(requests.answered > 0)
     waits_ns = np.repeat(answers.waits_ns, answers.sizes).clip(1)
@@ -87,7 +89,7 @@ def _factors_of(requests: RequestRows, *, is_closed: bool) -> dict[str, float]:
     }
 
 
-def _answered_time_ns(requests: RequestRows, *, at_best: bool = False) -> float:
+def _answered_time_ns(requests: RequestColumns, *, at_best: bool = False) -> float:
     """How long the clients of a closed loop waited for requests that got an answer, which is their time up."""
     is_answered = requests.answered > 0
     if at_best:
@@ -95,13 +97,13 @@ def _answered_time_ns(requests: RequestRows, *, at_best: bool = False) -> float:
     return max(1.0, float(requests.waits_ns[is_answered] @ requests.sizes[is_answered]))
 
 
-def lag_margin_ns(rows: RequestRows, stalls: Sequence[Span], elections: Sequence[Span]) -> int:
+def lag_margin_ns(requests: RequestColumns, stalls: Sequence[Span], elections: Sequence[Span]) -> int:
     """The most that lag can have added to an outage, a downtime or any other time.
 
     That is its longest delay, and all the time in which it kept users or the cluster from working.
     """
-    longest_ns = max([int(rows.lag_ns.max(initial=0)), *(stall.end_ns - stall.begin_ns for stall in stalls)])
-    unserved = rows.where(rows.is_mostly_lag & (rows.answered - rows.late < rows.sizes))
+    longest_ns = max([int(requests.lag_ns.max(initial=0)), *(stall.end_ns - stall.begin_ns for stall in stalls)])
+    unserved = requests.where(requests.is_mostly_lag & (requests.answered - requests.late < requests.sizes))
     waits = map(Span, unserved.due_ns.tolist(), unserved.ended_ns.tolist())
     return longest_ns + length_ns(union([*waits, *elections]))
 

@@ -12,14 +12,14 @@ from splitbrain.experiments.results.store.timeline import UserGroup
 NOT_FOUND = 404
 
 
-def first_replies(plan: Plan, run: Recording) -> Iterator[FirstReply]:
+def first_replies(plan: Plan, recording: Recording) -> Iterator[FirstReply]:
     """Each client's first HTTP reply with each status to each function, in order of time."""
-    for seen in of_kinds(run.events, HttpReplied):
+    for seen in of_kinds(recording.events, HttpReplied):
         event = seen.event
         assert isinstance(event, HttpReplied)
         for workload in dict.fromkeys(workload_plan.called for workload_plan in plan.workloads):
-            if run.topology.service_of(seen.node) in called_services(plan, workload):
-                users = UserGroup(run.topology.regions[seen.node], workload, event.function)
+            if recording.topology.service_of(seen.node) in called_services(plan, workload):
+                users = UserGroup(recording.topology.regions[seen.node], workload, event.function)
                 yield FirstReply(users, event.error, Reply(status=event.status, body=event.body))
 
 

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Column, Evidence, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Column, Evidence, RequestColumns
 from splitbrain.experiments.results.harms.evidence.lag_effect import lag_factors, lag_margin_ns, nears_timeout
 from splitbrain.experiments.results.harms.evidence.spans import union, without
 from splitbrain.experiments.results.store.harms import Outage
@@ -30,39 +30,39 @@ STALL_NS = 50_000_000  # a third of Raft's shortest election timeout; a shorter 
 ELECTION_NS = 1_000_000_000  # enough for a few split votes
 
 
-def with_lag(run: Evidence, plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Evidence:
-    """The evidence with each row's `lag_ns` and its effect, and without the outages that a stall has begun."""
+def with_lag(evidence: Evidence, plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Evidence:
+    """The evidence with each request's `lag_ns` and its effect, and without the outages that a stall has begun."""
     hosts = _samples_by_host(recording)
-    if not hosts or not len(run.rows.sizes):
-        return run
+    if not hosts or not len(evidence.requests.sizes):
+        return evidence
     before_wait = before_final_wait(recording)
     stalls = union(stall for samples in hosts for stall in _stalls(samples))
     services = states_of(plan, before_wait).values()
     elections = union(span for states in services for span in _elections_after(stalls, states))
-    rows = run.rows._replace(lag_ns=_lag_of_requests(run, hosts, stalls=stalls, elections=elections))
+    requests = evidence.requests._replace(lag_ns=_lag_of_requests(evidence, hosts, stalls=stalls, elections=elections))
     facts = replace(
-        run.facts,
-        outages=tuple(outage for outage in run.facts.outages if not _begins_in(elections, outage)),
-        lag_factors=lag_factors(Evidence(run.facts, rows), metrics, phases_in(before_wait)),
-        lag_margin_ms=lag_margin_ns(rows, stalls, elections) / 1e6,
+        evidence.facts,
+        outages=tuple(outage for outage in evidence.facts.outages if not _begins_in(elections, outage)),
+        lag_factors=lag_factors(Evidence(evidence.facts, requests), metrics, phases_in(before_wait)),
+        lag_margin_ms=lag_margin_ns(requests, stalls, elections) / 1e6,
         lag_nears_timeout=nears_timeout(plan, metrics),
     )
-    return Evidence(facts, rows)
+    return Evidence(facts, requests)
 
 
 def _lag_of_requests(
-    run: Evidence, hosts: Sequence[Samples], *, stalls: Sequence[Span], elections: Sequence[Span]
+    evidence: Evidence, hosts: Sequence[Samples], *, stalls: Sequence[Span], elections: Sequence[Span]
 ) -> Column:
-    facts, rows = run
-    lag_ns = np.max([_lag_during(samples, rows) for samples in hosts], axis=0)
+    facts, requests = evidence
+    lag_ns = np.max([_lag_during(samples, requests) for samples in hosts], axis=0)
     # A failure needs a timeout, the request's own or one that a stall has made expire.
-    has_failed = (rows.answered < rows.sizes) | (run.refusals() > 0)
+    has_failed = (requests.answered < requests.sizes) | (evidence.refusals() > 0)
     lag_ns[has_failed & (lag_ns < STALL_NS // 2)] = 0
-    lag_ns = np.maximum(lag_ns, _time_in(stalls, rows))
+    lag_ns = np.maximum(lag_ns, _time_in(stalls, requests))
     # If a fault explains a request's wait, the lag is not blamed for it.
     is_of_fault = np.array([cause is not None and cause.kind != "saturated" for cause in facts.causes])
-    lag_ns[is_of_fault[rows.causes]] = 0
-    return np.where(_time_in(elections, rows) > 0, rows.waits_ns, lag_ns)
+    lag_ns[is_of_fault[requests.causes]] = 0
+    return np.where(_time_in(elections, requests) > 0, requests.waits_ns, lag_ns)
 
 
 def _samples_by_host(recording: Recording) -> list[Samples]:
@@ -74,17 +74,19 @@ def _samples_by_host(recording: Recording) -> list[Samples]:
     return [np.array(sorted(host_samples), np.int64) for host_samples in samples.values()]
 
 
-def _lag_during(samples: Samples, rows: RequestRows) -> Column:
-    """One host's lag during each row's wait. It may lie anywhere in its sample, so as much counts as fits."""
+def _lag_during(samples: Samples, requests: RequestColumns) -> Column:
+    """One host's lag during each request's wait. It may lie anywhere in its sample, so as much counts as fits."""
     begins_ns, ends_ns, lags_ns = samples.T
-    firsts = ends_ns.searchsorted(rows.due_ns, "right")
-    stops = begins_ns.searchsorted(rows.ended_ns)
+    firsts = ends_ns.searchsorted(requests.due_ns, "right")
+    stops = begins_ns.searchsorted(requests.ended_ns)
     lag_ns = np.zeros(len(firsts), np.int64)
-    for row in np.flatnonzero(firsts < stops).tolist():
-        during = slice(firsts[row], stops[row])
-        shared_ns = ends_ns[during].clip(max=rows.ended_ns[row]) - begins_ns[during].clip(min=rows.due_ns[row])
+    for index in np.flatnonzero(firsts < stops).tolist():
+        during = slice(firsts[index], stops[index])
+        shared_ns = ends_ns[during].clip(max=requests.ended_ns[index]) - begins_ns[during].clip(
+            min=requests.due_ns[index]
+        )
         parts_ns = np.minimum(shared_ns, lags_ns[during])
-        lag_ns[row] = min(parts_ns.sum(), WAKE_UPS * parts_ns.max())
+        lag_ns[index] = min(parts_ns.sum(), WAKE_UPS * parts_ns.max())
     return lag_ns
 
 
@@ -110,10 +112,10 @@ def _elections_after(stalls: Sequence[Span], states: Sequence[ServiceState]) -> 
             yield span
 
 
-def _time_in(spans: Sequence[Span], rows: RequestRows) -> Column:
-    """How much of each row's wait lay in some spans, which are in order and apart."""
+def _time_in(spans: Sequence[Span], requests: RequestColumns) -> Column:
+    """How much of each request's wait lay in some spans, which are in order and apart."""
     if not spans:
-        return np.zeros(len(rows.sizes), np.int64)
+        return np.zeros(len(requests.sizes), np.int64)
     edges_ns = np.ravel(spans)
     totals_ns = []  # for each edge, the spans' total time before it
     total_ns = 0
@@ -121,7 +123,7 @@ def _time_in(spans: Sequence[Span], rows: RequestRows) -> Column:
         totals_ns.append(total_ns)
         total_ns += span.end_ns - span.begin_ns
         totals_ns.append(total_ns)
-    within_ns = np.interp(rows.ended_ns, edges_ns, totals_ns) - np.interp(rows.due_ns, edges_ns, totals_ns)
+    within_ns = np.interp(requests.ended_ns, edges_ns, totals_ns) - np.interp(requests.due_ns, edges_ns, totals_ns)
     return np.asarray(np.rint(within_ns), np.int64)
 
 

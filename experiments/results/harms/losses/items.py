@@ -39,25 +39,25 @@ class Item(NamedTuple):
     missing: Callable[[JudgedRun], Iterable["Missing"]]  # finds each missing one, as its write and its fate
     proof: str = ""  # a metric that counts acknowledged ones which are gone, also without a final phase
 
-    def is_written_in(self, run: Recording) -> bool:
-        return any(model in self.models for model in run.models.values())
+    def is_written_in(self, recording: Recording) -> bool:
+        return any(model in self.models for model in recording.models.values())
 
 
-def _last_reads(run: Recording) -> "LastReads":
+def _last_reads(recording: Recording) -> "LastReads":
     from splitbrain.experiments.results.harms.losses.missing_writes import LastReads
 
-    return LastReads(run)
+    return LastReads(recording)
 
 
 def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
     """The writes that the servers' own record shows as lost, and then any others that the last reads lack."""
-    plan, run, metrics, _ = judged
+    plan, recording, metrics, _ = judged
     recorded = {}
-    do_final_reads_show_all = run.final and metrics.get("writes_lost_is_bound") == 0
+    do_final_reads_show_all = recording.final and metrics.get("writes_lost_is_bound") == 0
     if metrics.get("confirmed_lost") and not do_final_reads_show_all:
         from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
 
-        recorded = {(write.process, write.invoke_ns): write for write in lost_in_promotions(plan, run)}
+        recorded = {(write.process, write.invoke_ns): write for write in lost_in_promotions(plan, recording)}
     yield from ((write, "lost") for write in recorded.values())
     for write, fate in chain(_of_registers_and_sets(judged), _of_siblings(judged)):
         if (write.process, write.invoke_ns) not in recorded:
@@ -65,55 +65,57 @@ def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
 
 
 def _of_registers_and_sets(judged: JudgedRun) -> Iterator["Missing"]:
-    run = judged.recording
-    stale = stale_reads(run)
+    recording = judged.recording
+    stale = stale_reads(recording)
     may_have_losses = stale and (stale.missed_finally or (stale.missed_last and judged.has_failed_check))
     if not may_have_losses:
         return
-    for history in histories_by_store(run):
-        for write, fate in _last_reads(run).of_registers_and_sets(history):
+    for history in histories_by_store(recording):
+        for write, fate in _last_reads(recording).of_registers_and_sets(history):
             is_proven = fate == "unproven" and judged.has_failed_check and write.function in ADDS
             yield write, "lost" if is_proven else fate
 
 
 def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
     """The missing puts of `siblings`. In a store that keeps the last write, one may only have been overwritten."""
-    plan, run, metrics, has_failed_check = judged
-    if "siblings" not in run.models.values() or not any(store.lost for _, store in judged_stores(Sample(run, ()))):
+    plan, recording, metrics, has_failed_check = judged
+    if "siblings" not in recording.models.values() or not any(
+        store.lost for _, store in judged_stores(Sample(recording, ()))
+    ):
         return
     from splitbrain.experiments.measure.checkers.final_state.missed_replicas import servers_without_overlap
     from splitbrain.experiments.results.harms.losses.last_write_wins import WriteOrder
 
     def newer_than_result(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
-        written_ns = WriteOrder(writes, run.clock_bound_ns).written_ns(read)
+        written_ns = WriteOrder(writes, recording.clock_bound_ns).written_ns(read)
         return (write for write in writes if write.invoke_ns > written_ns)
 
-    overwriting = overwriting_workloads(plan, run)
-    newer = missing_of_keys(run, "siblings", newer_than_result) if overwriting else ()
+    overwriting = overwriting_workloads(plan, recording)
+    newer = missing_of_keys(recording, "siblings", newer_than_result) if overwriting else ()
     not_replaced = {(write.process, write.invoke_ns) for write, _ in newer}
     # The workload ends with reads of its own, which are final where they meet every write.
-    is_proven = has_failed_check or (metrics.get("writes_lost") and not servers_without_overlap(run))
-    for write, fate in missing_of_keys(run, "siblings", _lacked_puts):
+    is_proven = has_failed_check or (metrics.get("writes_lost") and not servers_without_overlap(recording))
+    for write, fate in missing_of_keys(recording, "siblings", _lacked_puts):
         if write.workload in overwriting and (write.process, write.invoke_ns) not in not_replaced:
             yield write, "overwritten"
         else:
             yield write, "lost" if fate == "unproven" and is_proven else fate
 
 
-def missing_of_keys(run: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
+def missing_of_keys(recording: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
     """The missing writes of a model's workloads, each of whose reads returns one key whole."""
-    reads = _last_reads(run)
-    for system in Sample(run, run.history).systems:
+    reads = _last_reads(recording)
+    for system in Sample(recording, recording.history).systems:
         for _, placed in by_key(_of_model(system.recording, model)):
             yield from reads.of_object([operation for _, operation in placed], lacked)
 
 
-def _of_services(run: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
+def _of_services(recording: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
     """The missing writes of a model's workloads, whose reads return all that was written through their service."""
-    topology, reads = run.topology, _last_reads(run)
+    topology, reads = recording.topology, _last_reads(recording)
     for service in dict.fromkeys(topology.asked):
         clients = [node for node in topology.clients if topology.service_of(node) == service]
-        yield from reads.of_object(sent_by(_of_model(run, model), clients), lacked)
+        yield from reads.of_object(sent_by(_of_model(recording, model), clients), lacked)
 
 
 def _missing_messages(judged: JudgedRun) -> Iterator["Missing"]:
@@ -143,8 +145,8 @@ def _missing_events(judged: JudgedRun) -> Iterator["Missing"]:
     return _of_services(judged.recording, "orders", lacked)
 
 
-def _of_model(run: Recording, model: str) -> Sequence[Operation]:
-    return Sample(run, run.history).of_model(model) or ()
+def _of_model(recording: Recording, model: str) -> Sequence[Operation]:
+    return Sample(recording, recording.history).of_model(model) or ()
 
 
 def _result(read: Operation) -> Any:

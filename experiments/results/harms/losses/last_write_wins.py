@@ -51,12 +51,12 @@ class WriteOrder:
         return self._latest_begins_ns[puts_ended] > self.written_ns(read)
 
 
-def table_by_last_writes(run: Recording, workloads: Sequence[str]) -> Table:
+def table_by_last_writes(recording: Recording, workloads: Sequence[str]) -> Table:
     """The table of users, in which these workloads' reads of the last write are not stale."""
-    return table_with(run, stale_arrivals(run, partial(_still_stale, run, workloads)))
+    return table_with(recording, stale_arrivals(recording, partial(_still_stale, recording, workloads)))
 
 
-def _still_stale(run: Recording, workloads: Sequence[str], gets: Iterable[Operation]) -> Iterator[Operation]:
+def _still_stale(recording: Recording, workloads: Sequence[str], gets: Iterable[Operation]) -> Iterator[Operation]:
     """The gets that lack a sibling, except those of these workloads that return the last write."""
     doubtful = defaultdict(list)
     for get in gets:
@@ -66,6 +66,6 @@ def _still_stale(run: Recording, workloads: Sequence[str], gets: Iterable[Operat
             yield get
     if not doubtful:
         return
-    for key, placed in by_key(of_workloads(run.history, workloads)):
-        order = WriteOrder((operation for _, operation in placed), run.clock_bound_ns)
+    for key, placed in by_key(of_workloads(recording.history, workloads)):
+        order = WriteOrder((operation for _, operation in placed), recording.clock_bound_ns)
         yield from filter(order.is_stale, doubtful[key])

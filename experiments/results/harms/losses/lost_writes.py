@@ -88,53 +88,53 @@ def _has_check_found_loss(verdicts: Iterable[Verdict]) -> bool:
     return any(violation.property in _LOST for verdict in failed for violation in verdict.violations)
 
 
-def _doubt_about_unread_keys(run: Recording, reads: Sequence[Operation]) -> tuple[Harm] | None:
+def _doubt_about_unread_keys(recording: Recording, reads: Sequence[Operation]) -> tuple[Harm] | None:
     """An unknown loss if all final reads of some key failed. A key that any server returned is not in doubt."""
     unread_keys = {read.key for read in reads} - {read.key for read in reads if read.outcome == "ok"}
     if unread_keys:
         for item in ITEMS:
-            if item.is_written_in(run):
+            if item.is_written_in(recording):
                 return (_bare(item.name, 0, is_unknown=True),)
     return None
 
 
-def checks_losses(plan: Plan, run: Recording) -> bool:
+def checks_losses(plan: Plan, recording: Recording) -> bool:
     """False if clients wrote what final reads can show, but the run has neither those nor a check for lost writes."""
     names = (split_check_name(name)[0] for name in checkers_of(plan))
     checkers = (CHECKERS[name] for name in names if name in CHECKERS)
-    if run.final or any("lost-write" in checker.finds or checker.name in _OF_LAST_READS for checker in checkers):
+    if recording.final or any("lost-write" in checker.finds or checker.name in _OF_LAST_READS for checker in checkers):
         return True
-    storing_workloads = {name for name, model in run.models.items() if model in _STORING_MODELS}
+    storing_workloads = {name for name, model in recording.models.items() if model in _STORING_MODELS}
     return not any(
         group.workload in storing_workloads and group.function not in READS and requests.answered.any()
-        for group, requests in table_of(run).requests.items()
+        for group, requests in table_of(recording).requests.items()
     )
 
 
-def _lost_records(run: Recording) -> list[Harm]:
+def _lost_records(recording: Recording) -> list[Harm]:
     """The committed records that the new leader of a log lacked. Its consumers may have got them before."""
-    has_log = HighWatermark in (run.system_events or ())
-    count = sum(partition.lost for partition in progress(run).partitions.values()) if has_log else 0
+    has_log = HighWatermark in (recording.system_events or ())
+    count = sum(partition.lost for partition in progress(recording).partitions.values()) if has_log else 0
     return [_bare("record", count, is_unknown=False)] if count else []
 
 
-def _are_all_read(run: Recording, metrics: Metrics) -> bool:
+def _are_all_read(recording: Recording, metrics: Metrics) -> bool:
     """Whether the reads of a run, none of which lacks a write, have shown all of its writes."""
-    models = set(run.models.values())
+    models = set(recording.models.values())
     if not models.isdisjoint((*MODELS, "siblings")) and not counts_all_losses(metrics):
         return False
     # The metrics have vouched for the workloads of `MODELS`. Any other must read each key after its last write.
-    other_workloads = {name: model for name, model in run.models.items() if model not in MODELS}
-    last_write_ns, last_read_ns = _last_writes_and_reads_ns(run, other_workloads)
+    other_workloads = {name: model for name, model in recording.models.items() if model not in MODELS}
+    last_write_ns, last_read_ns = _last_writes_and_reads_ns(recording, other_workloads)
     # A last read may lack a write that is still on its way, which is no sign of a loss, but leaves it open.
-    wait_ns = 0 if run.final else settle_times_in(run).after_write_ns
+    wait_ns = 0 if recording.final else settle_times_in(recording).after_write_ns
     is_read = all(at_ns + wait_ns < last_read_ns.get(key, 0) for key, at_ns in last_write_ns.items())
     is_delivered = all(metrics.get(name) == 0 for model, name in _UNDELIVERED.items() if model in models)
     may_have_writes = bool(last_write_ns) or not models.isdisjoint(MODELS)
     return may_have_writes and is_read and is_delivered
 
 
-def _last_writes_and_reads_ns(run: Recording, models: dict[str, str]) -> tuple[dict[str, int], dict[str, int]]:
+def _last_writes_and_reads_ns(recording: Recording, models: dict[str, str]) -> tuple[dict[str, int], dict[str, int]]:
     """By key, when its last write was acknowledged, and when its last successful read began.
 
     Args:
@@ -142,7 +142,7 @@ def _last_writes_and_reads_ns(run: Recording, models: dict[str, str]) -> tuple[d
     """
     last_write_ns: dict[str, int] = {}
     last_read_ns: dict[str, int] = {}
-    operations = of_workloads(run.history, models) if models else ()
+    operations = of_workloads(recording.history, models) if models else ()
     for operation in operations:
         if operation.outcome != "ok":
             continue
@@ -158,7 +158,7 @@ def _last_writes_and_reads_ns(run: Recording, models: dict[str, str]) -> tuple[d
 class _Tally:
     """The missing writes of one harm."""
 
-    run: Recording
+    recording: Recording
     row_at: Callable[[int], int] | None
     count: int = 0
     counts_by_row: Counter[int] = field(default_factory=Counter)
@@ -167,14 +167,14 @@ class _Tally:
 
     @property
     def _step_ns(self) -> int:
-        return max(SECOND, self.run.end_ns // MOST_SPANS)
+        return max(SECOND, self.recording.end_ns // MOST_SPANS)
 
     def add(self, write: Operation) -> None:
         at_ns = write.return_ns or 0
         self.count += 1
         if self.row_at:
             self.counts_by_row[self.row_at(at_ns)] += 1
-        self.users.add(_users_of(self.run, write))
+        self.users.add(_users_of(self.recording, write))
         step = at_ns // self._step_ns
         first_ns, last_ns = self.times_ns.get(step, (at_ns, at_ns))
         self.times_ns[step] = min(first_ns, at_ns), max(last_ns, at_ns)
@@ -187,7 +187,7 @@ class _Tally:
         return replace(
             _bare(item, count, is_unknown=is_unknown),
             users=tuple(sorted(self.users)),
-            share=count / _acknowledged(self.run, self.users, spans),
+            share=count / _acknowledged(self.recording, self.users, spans),
             length_ms=sum(end_ns - begin_ns for begin_ns, end_ns in spans) / 1e6,
             spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in spans),
         )
@@ -225,8 +225,8 @@ def _may_hide_more(loss: Harm, metrics: Metrics) -> bool:
     return may_replace_values and bool(metrics.get("writes_lost_is_bound"))
 
 
-def _users_of(run: Recording, write: Operation) -> UserGroup:
-    return UserGroup(run.topology.regions[write.node], write.workload, write.function)
+def _users_of(recording: Recording, write: Operation) -> UserGroup:
+    return UserGroup(recording.topology.regions[write.node], write.workload, write.function)
 
 
 def _joined(times_ns: Iterable[tuple[int, int]], gap_ns: int) -> list[Span]:
@@ -240,14 +240,14 @@ def _joined(times_ns: Iterable[tuple[int, int]], gap_ns: int) -> list[Span]:
     return spans
 
 
-def _acknowledged(run: Recording, users: set[UserGroup], spans: Sequence[Span]) -> int:
+def _acknowledged(recording: Recording, users: set[UserGroup], spans: Sequence[Span]) -> int:
     """How many operations of some users were acknowledged in some spans."""
-    history = run.history
+    history = recording.history
     if isinstance(history, LongHistory):
         history = history.only("return_ns BETWEEN ? AND ?", spans[0].begin_ns, spans[-1].end_ns)
     count = 0
     for operation in history:
-        if operation.outcome == "ok" and _users_of(run, operation) in users:
+        if operation.outcome == "ok" and _users_of(recording, operation) in users:
             at_ns = operation.return_ns or 0
             if any(begin_ns <= at_ns < end_ns for begin_ns, end_ns in spans):
                 count += 1

@@ -31,13 +31,13 @@ Lacked: TypeAlias = Callable[[Sequence[Operation], Operation], Iterable[Operatio
 class LastReads:
     """Finds the missing writes of one run."""
 
-    def __init__(self, run: Recording) -> None:
-        self._run = run
-        self._final_servers = final_servers(run)
+    def __init__(self, recording: Recording) -> None:
+        self._recording = recording
+        self._final_servers = final_servers(recording)
 
     def of_registers_and_sets(self, history: Sequence[Operation]) -> Iterator[Missing]:
         """The missing writes of one store. Raises NoValue, like `Writes`."""
-        bound_ns = self._run.clock_bound_ns
+        bound_ns = self._recording.clock_bound_ns
         keys: Iterable[tuple[Writes, Iterable[Operation]]]
         if isinstance(history, LongHistory):
             keys = (key for piece in history.pieces() for key in keys_of_piece(piece, bound_ns))
@@ -94,6 +94,6 @@ class LastReads:
     def _asked_finally(self) -> dict[str, set[NodeId]]:
         """The servers to which each workload sent final reads."""
         asked = defaultdict(set)
-        for _, read in final_reads(self._run):
+        for _, read in final_reads(self._recording):
             asked[read.workload].add(self._final_servers[read.process])
         return asked

@@ -16,28 +16,28 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.harms.causes.calls import needed_services
 
 
-def lost_in_promotions(plan: Plan, run: Recording) -> Iterator[Operation]:
+def lost_in_promotions(plan: Plan, recording: Recording) -> Iterator[Operation]:
     """The acknowledged writes that match the entries which a primary confirmed, and its successor lacked."""
-    for database in databases(Sample(run, ())):
-        service = run.topology.service_of(database.servers[0])
-        callers = {name for name in run.models if service in needed_services(plan, run, name)}
+    for database in databases(Sample(recording, ())):
+        service = recording.topology.service_of(database.servers[0])
+        callers = {name for name in recording.models if service in needed_services(plan, recording, name)}
         for primary, (kept_ns, lost_ns) in confirmations(database).items():
             if not lost_ns:
                 continue
             # A write that went to another service may have reached this primary through that one.
             writes = [
                 write
-                for write in _acknowledged_writes(run, callers)
+                for write in _acknowledged_writes(recording, callers)
                 if write.server == primary or write.server not in database.servers
             ]
-            kept = set(_matched(writes, kept_ns, run.clock_bound_ns))
+            kept = set(_matched(writes, kept_ns, recording.clock_bound_ns))
             others = [write for index, write in enumerate(writes) if index not in kept]
-            for index in _matched(others, lost_ns, run.clock_bound_ns):
+            for index in _matched(others, lost_ns, recording.clock_bound_ns):
                 yield others[index]
 
 
-def _acknowledged_writes(run: Recording, workloads: set[str]) -> Iterator[Operation]:
-    for operation in run.history:
+def _acknowledged_writes(recording: Recording, workloads: set[str]) -> Iterator[Operation]:
+    for operation in recording.history:
         if operation.outcome == "ok" and operation.function not in READS and operation.workload in workloads:
             yield operation
 

@@ -16,13 +16,13 @@ from splitbrain.experiments.results.harms.losses.lost_writes import UNREADABLE
 from splitbrain.experiments.results.harms.losses.missing_writes import Lacked
 
 
-def proven_remnants(run: Recording, metrics: Metrics) -> dict[str, int]:
+def proven_remnants(recording: Recording, metrics: Metrics) -> dict[str, int]:
     """For each metric that counts remnants: how many removals are missing from all final reads of their key."""
     counts = {}
     for name, (model, lacked) in _REMOVALS.items():
         if metrics.get(name):
             with suppress(*UNREADABLE):
-                fates = [fate for _, fate in missing_of_keys(run, model, lacked)]
+                fates = [fate for _, fate in missing_of_keys(recording, model, lacked)]
                 counts[name] = min(fates.count("lost"), int(metrics[name]))
     return counts
 

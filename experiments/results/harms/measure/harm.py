@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import percentiles
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import REFUSED, SLACK_NS, Evidence, Indexes, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import REFUSED, SLACK_NS, Evidence, Indexes, RequestColumns
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union, without
 from splitbrain.experiments.results.harms.measure.main_cause import main_cause, requests_with
@@ -17,7 +17,7 @@ from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.criteria import Criterion, Marked, slow_from_ns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.shortfalls import Shortfalls
-from splitbrain.experiments.results.harms.search.stretches import CLEAR, evidence_of_more
+from splitbrain.experiments.results.harms.search.stretches import CLEAR, score_of_more
 from splitbrain.experiments.results.store.harms import TOO_FEW_REPLICAS, Cause, Harm
 
 NEARLY_ALL = 0.9  # the share of a time that a harm must cover to last throughout it
@@ -28,22 +28,26 @@ LEAST_SLOW = 5  # a group needs so many slow requests for its median wait to cou
 class HarmMeasure:
     """Makes the harms of one run."""
 
-    def __init__(self, run: Evidence, baseline: Baseline) -> None:
-        self.run = run
-        self.facts = run.facts
-        self._rows = run.rows
+    def __init__(self, evidence: Evidence, baseline: Baseline) -> None:
+        self.evidence = evidence
+        self.facts = evidence.facts
+        self._requests = evidence.requests
         self._baseline = baseline
-        self._marked: Callable[[Criterion], Marked] = lru_cache(MOST_CRITERIA)(lambda criterion: criterion.mark(run))
-        self._requests_by_group = np.bincount(run.rows.users, run.rows.sizes, len(run.facts.users))
+        self._marked: Callable[[Criterion], Marked] = lru_cache(MOST_CRITERIA)(
+            lambda criterion: criterion.mark(evidence)
+        )
+        self._requests_by_group = np.bincount(
+            evidence.requests.users, evidence.requests.sizes, len(evidence.facts.users)
+        )
 
     @cached_property
     def shortfalls(self) -> Shortfalls:
-        return Shortfalls(self.run, self._baseline.usual)
+        return Shortfalls(self.evidence, self._baseline.usual)
 
     def harm(self, fragment: Fragment) -> Harm:
         """The harm that a fragment stands for."""
-        # A row may stand for several requests. In `harmed`, its size counts only those that met the criterion.
-        harmed = self._rows._replace(sizes=self._marked(fragment.criterion).harmed).where(fragment.harmed)
+        # An index may stand for several requests. In `harmed`, its size counts only those that met the criterion.
+        harmed = self._requests._replace(sizes=self._marked(fragment.criterion).harmed).where(fragment.harmed)
         due = self._due_during(fragment)
         harm = self._basic_harm(fragment, harmed, due)
         if harm.count:
@@ -54,7 +58,7 @@ class HarmMeasure:
             else:
                 harm = self._with_reply(harm, harmed)
             if fragment.slot == "failed" and fragment.is_total:
-                harm = self._with_waiting(harm, self._rows.where(due))
+                harm = self._with_waiting(harm, self._requests.where(due))
             if fragment.slot == "refused":
                 harm = replace(harm, refused=harm.count, refusal=self._commonest_error(harmed).removeprefix(REFUSED))
         if self.facts.is_closed(fragment.users):
@@ -62,15 +66,17 @@ class HarmMeasure:
         return harm
 
     def _due_during(self, fragment: Fragment) -> Indexes:
-        """The rows of a fragment's users that were due in its spans, and the harmed ones that were due earlier."""
-        in_spans = np.concatenate([self._rows.of(fragment.users, span) for span in fragment.spans])
+        """The requests of a fragment's users that were due in its spans, and the harmed ones that were due earlier."""
+        in_spans = np.concatenate([self._requests.of(fragment.users, span) for span in fragment.spans])
         return np.union1d(fragment.harmed, in_spans)
 
-    def _basic_harm(self, fragment: Fragment, harmed: RequestRows, due: Indexes) -> Harm:
+    def _basic_harm(self, fragment: Fragment, harmed: RequestColumns, due: Indexes) -> Harm:
         """A harm with the fields that every kind has."""
         slot = fragment.slot
         count = int(harmed.sizes.sum())
-        could_be_harmed = self._rows.answered if slot == "stale" else self._rows.sizes  # only an answer can be stale
+        could_be_harmed = (
+            self._requests.answered if slot == "stale" else self._requests.sizes
+        )  # only an answer can be stale
         cause = None
         if count and slot != "stale":
             cause = self._cause(harmed, with_errors=slot == "failed")
@@ -95,7 +101,7 @@ class HarmMeasure:
             slow_from_ms=self._slow_from_ms(fragment),
         )
 
-    def _with_waiting(self, outage: Harm, due: RequestRows) -> Harm:
+    def _with_waiting(self, outage: Harm, due: RequestColumns) -> Harm:
         """Adds the requests that were answered after an outage. If they outnumber its failures, their cause counts."""
         classes = classify(Evidence(self.facts, due), [outage])
         waited = due._replace(sizes=classes.slow)
@@ -107,7 +113,7 @@ class HarmMeasure:
         cause_share = self._share_with(cause, due._replace(sizes=classes.failed + classes.slow))
         return replace(outage, waited=count, cause=cause, cause_share=cause_share)
 
-    def _cause(self, harmed: RequestRows, *, with_errors: bool) -> Cause | None:
+    def _cause(self, harmed: RequestColumns, *, with_errors: bool) -> Cause | None:
         """The recorded fact that explains these requests, or else, `with_errors`, their commonest error."""
         if fact := main_cause(self._counts_by_cause(harmed), int(harmed.sizes.sum())):
             return fact
@@ -117,7 +123,7 @@ class HarmMeasure:
         error = self._commonest_error(harmed) if with_errors else ""
         return Cause(kind="error", error=error) if error else None
 
-    def _share_with(self, cause: Cause | None, harmed: RequestRows) -> float:
+    def _share_with(self, cause: Cause | None, harmed: RequestColumns) -> float:
         """The share of these requests that have a cause, by the record or by their errors; 1 without a cause."""
         if cause is None:
             return 1.0
@@ -126,18 +132,18 @@ class HarmMeasure:
             count = max(count, self._count_with_errors(harmed, [cause.error] if cause.error else TOO_FEW_REPLICAS))
         return count / max(1, int(harmed.sizes.sum()))
 
-    def _counts_by_cause(self, rows: RequestRows) -> dict[Cause, int]:
-        counts = np.bincount(rows.causes, rows.sizes)
+    def _counts_by_cause(self, requests: RequestColumns) -> dict[Cause, int]:
+        counts = np.bincount(requests.causes, requests.sizes)
         return {cause: int(count) for cause, count in zip(self.facts.causes, counts, strict=False) if cause and count}
 
-    def _count_with_errors(self, rows: RequestRows, errors: Sequence[str]) -> int:
-        has_error = np.isin(np.array(self.facts.errors), errors)[rows.errors]
-        return int(rows.sizes[has_error].sum())
+    def _count_with_errors(self, requests: RequestColumns, errors: Sequence[str]) -> int:
+        has_error = np.isin(np.array(self.facts.errors), errors)[requests.errors]
+        return int(requests.sizes[has_error].sum())
 
-    def _commonest_error(self, rows: RequestRows) -> str:
-        return self.facts.errors[int(np.bincount(rows.errors, rows.sizes).argmax())]
+    def _commonest_error(self, requests: RequestColumns) -> str:
+        return self.facts.errors[int(np.bincount(requests.errors, requests.sizes).argmax())]
 
-    def _with_reply(self, harm: Harm, failed: RequestRows) -> Harm:
+    def _with_reply(self, harm: Harm, failed: RequestColumns) -> Harm:
         """Adds the commonest HTTP status of these requests, with the first body that the users who got it have seen."""
         for group, error, reply in self.facts.replies:
             if group not in harm.users or error not in self.facts.errors:
@@ -182,7 +188,7 @@ class HarmMeasure:
         last_span, end_ns = fragment.spans[-1], self.facts.span.end_ns
         if fragment.slot == "stale":
             # Only a later read can show that a missing write is back, however early the last one was.
-            later_requests = self._rows.of(fragment.users, Span(last_span.end_ns, end_ns))
+            later_requests = self._requests.of(fragment.users, Span(last_span.end_ns, end_ns))
             if not len(later_requests):
                 return True
         return self._covers(fragment, Span(last_span.begin_ns, end_ns))
@@ -195,11 +201,11 @@ class HarmMeasure:
         if fragment.is_pause:
             return not gaps
         marked = self._marked(fragment.criterion)
-        gap_tallies = (marked.tally(self._rows.of(fragment.users, gap)) for gap in gaps)
+        gap_tallies = (marked.tally(self._requests.of(fragment.users, gap)) for gap in gaps)
         if fragment.is_total:
             return all(tally.harmed == tally.judged for tally in gap_tallies)
-        whole_tally = marked.tally(self._rows.of(fragment.users, time))
-        return all(evidence_of_more(whole_tally, tally) < CLEAR for tally in gap_tallies)
+        whole_tally = marked.tally(self._requests.of(fragment.users, time))
+        return all(score_of_more(whole_tally, tally) < CLEAR for tally in gap_tallies)
 
     def _follows_heal(self, fragment: Fragment) -> bool:
         """Whether each span of a fragment began after a heal of its row's faults."""
@@ -224,7 +230,7 @@ class HarmMeasure:
         return not is_momentary and last_to_end.end_ns <= healed_by_ns
 
 
-def _with_waits(harm: Harm, slow: RequestRows, usual_ns: float) -> Harm:
+def _with_waits(harm: Harm, slow: RequestColumns, usual_ns: float) -> Harm:
     """Adds how long the slow requests took. The range is that of the medians, of all and of each group."""
     median_ms = _median_wait_ms(slow)
     groups = np.flatnonzero(np.bincount(slow.users, slow.sizes) >= LEAST_SLOW)
@@ -239,5 +245,5 @@ def _with_waits(harm: Harm, slow: RequestRows, usual_ns: float) -> Harm:
     )
 
 
-def _median_wait_ms(rows: RequestRows) -> float:
-    return percentiles(rows.waits_ns / 1e6, rows.sizes.astype(np.int32), 50)[0]
+def _median_wait_ms(requests: RequestColumns) -> float:
+    return percentiles(requests.waits_ns / 1e6, requests.sizes.astype(np.int32), 50)[0]

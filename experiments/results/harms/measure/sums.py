@@ -28,13 +28,13 @@ def sums_of(measure: HarmMeasure, fragments: Sequence[Fragment]) -> Iterator[Har
     """The sums of a cell. Each pause, a time without answers that spans several fragments, is a sum of its own."""
     yield from (measure.harm(fragment) for fragment in fragments if fragment.is_pause)
     for slot in SLOTS:
-        slot_fragments = [fragment for fragment in fragments if _belongs(measure.run.facts, fragment, slot)]
+        slot_fragments = [fragment for fragment in fragments if _belongs(measure.evidence.facts, fragment, slot)]
         yield from _sums_of_slot(measure, slot, slot_fragments)
 
 
 def _sums_of_slot(measure: HarmMeasure, slot: Slot, fragments: Sequence[Fragment]) -> Iterator[Harm]:
     """The sums of one kind. There are none if a single fragment says it all."""
-    facts = measure.run.facts
+    facts = measure.evidence.facts
     is_of_throughput = slot == "slow" and any(facts.is_closed(fragment.users) for fragment in fragments)
     if len(fragments) < 2 and not is_of_throughput:
         return
@@ -47,7 +47,7 @@ def _sums_of_slot(measure: HarmMeasure, slot: Slot, fragments: Sequence[Fragment
                 continue
         counted = [fragment for fragment in their_fragments if _is_counted(fragment, slot)]
         if counted:
-            summed = _summed(measure.run, slot, users, counted)
+            summed = _summed(measure.evidence, slot, users, counted)
             if len(summed.harmed):
                 yield measure.harm(summed)
 
@@ -96,7 +96,7 @@ def _sender(facts: Facts, group: int) -> tuple[str, bool]:
 
 def _lost_throughput(measure: HarmMeasure, users: UserSet, fragments: Sequence[Fragment]) -> Fragment | None:
     """The times at which a closed loop had less throughput; None if there are none beside its total outages."""
-    summed = _summed(measure.run, "slow", users, fragments)
+    summed = _summed(measure.evidence, "slow", users, fragments)
     low = measure.shortfalls.within(users, summed.spans)
     if length_ns(low) < LEAST_NS:
         return None
@@ -107,16 +107,16 @@ def _lost_throughput(measure: HarmMeasure, users: UserSet, fragments: Sequence[F
     return summed._replace(spans=tuple(low))
 
 
-def _summed(run: Evidence, slot: Slot, users: UserSet, fragments: Sequence[Fragment]) -> Fragment:
+def _summed(evidence: Evidence, slot: Slot, users: UserSet, fragments: Sequence[Fragment]) -> Fragment:
     """One fragment with the spans of several, and with those of their requests that are of these users."""
-    classes = classify(run)
+    classes = classify(evidence)
     counts = classes.slow + classes.fine if slot == "slow" else getattr(classes, slot)
     is_harmed = np.zeros(len(counts), bool)
     for fragment in fragments:
         if _is_counted(fragment, slot):
             is_harmed[fragment.harmed] = True
-    is_harmed &= np.isin(run.rows.users, list(users))
-    marked = Marked(np.where(is_harmed, counts, 0), run.rows.sizes)
+    is_harmed &= np.isin(evidence.requests.users, list(users))
+    marked = Marked(np.where(is_harmed, counts, 0), evidence.requests.sizes)
     first = min(fragments, key=lambda fragment: fragment.felt_ns)
     return first._replace(
         criterion=Criterion(slot, lambda _: marked),

@@ -23,9 +23,9 @@ class _Time(NamedTuple):
     least_requests: int
 
 
-def unknown_harms(run: Evidence, baseline: Baseline, harms: Sequence[Harm]) -> Iterator[Harm]:
+def unknown_harms(evidence: Evidence, baseline: Baseline, harms: Sequence[Harm]) -> Iterator[Harm]:
     """An unknown harm for each unharmed workload that sent too little in an outage, under faults, or without."""
-    facts = run.facts
+    facts = evidence.facts
     times = [time for time in _times(facts) if length_ns(time.spans) >= LEAST_NS]
     harmed_workloads: set[str] = set()
     for harm in harms:
@@ -36,7 +36,7 @@ def unknown_harms(run: Evidence, baseline: Baseline, harms: Sequence[Harm]) -> I
         if workload in harmed_workloads or function == DELIVERY:
             continue
         for time in times:
-            if not _leaves_to_others(facts, workload, time) and _is_unknown(run, baseline, users, time):
+            if not _leaves_to_others(facts, workload, time) and _is_unknown(evidence, baseline, users, time):
                 yield _unknown_harm(facts, users, time)
                 break
 
@@ -78,10 +78,10 @@ def _leaves_to_others(facts: Facts, workload: str, time: _Time) -> bool:
     return is_idle(workload) and not all(is_idle(group.workload) for group in facts.users)
 
 
-def _is_unknown(run: Evidence, baseline: Baseline, users: UserSet, time: _Time) -> bool:
+def _is_unknown(evidence: Evidence, baseline: Baseline, users: UserSet, time: _Time) -> bool:
     """Whether some users sent too little in a time, or sent nothing without faults to compare it with."""
-    usual = baseline.usual.rows
-    if not len(usual.of(users)) and length_ns(time.spans) > MOST_DISTURBED * length_ns([run.facts.span]):
+    usual = baseline.usual.requests
+    if not len(usual.of(users)) and length_ns(time.spans) > MOST_DISTURBED * length_ns([evidence.facts.span]):
         return True
-    sent = sum(run.rows.sizes[run.rows.of(users, span)].sum() for span in time.spans)
-    return bool(sent < time.least_requests) and not run.facts.is_closed(users)
+    sent = sum(evidence.requests.sizes[evidence.requests.of(users, span)].sum() for span in time.spans)
+    return bool(sent < time.least_requests) and not evidence.facts.is_closed(users)

@@ -26,13 +26,13 @@ SLOWER_FACTOR = 1.2  # in a closed loop, so small a growth of the wait is a harm
 
 
 class Marked(NamedTuple):
-    """For each row: its harmed requests, and those that could have been harmed."""
+    """At each index of the requests: those that are harmed, and those that could have been harmed."""
 
     harmed: Column
     judged: Column
 
-    def tally(self, rows: Indexes) -> HarmTally:
-        return HarmTally(int(self.harmed[rows].sum()), int(self.judged[rows].sum()))
+    def tally(self, indexes: Indexes) -> HarmTally:
+        return HarmTally(int(self.harmed[indexes].sum()), int(self.judged[indexes].sum()))
 
 
 class Criterion(NamedTuple):
@@ -45,14 +45,16 @@ class Criterion(NamedTuple):
     limits_ns: tuple[float, ...] = ()  # for each of `Facts.users`, the latency from which an answer is slow
     mark_signs: Callable[[Evidence], Marked] | None = None  # if more requests show the harm than `mark` counts
 
-    def signs(self, run: Evidence) -> Marked:
-        return (self.mark_signs or self.mark)(run)
+    def signs(self, evidence: Evidence) -> Marked:
+        return (self.mark_signs or self.mark)(evidence)
 
 
-FAILED = Criterion("failed", lambda run: Marked(classify(run).failed, run.rows.sizes), is_exact=True)
-REFUSED = Criterion("refused", lambda run: Marked(classify(run).refused, run.rows.answered), is_exact=True)
-STALE = Criterion("stale", lambda run: Marked(classify(run).stale, run.rows.answered), is_exact=True)
-LATE = Criterion("slow", lambda run: Marked(classify(run).slow, run.rows.answered), is_exact=True)
+FAILED = Criterion("failed", lambda evidence: Marked(classify(evidence).failed, evidence.requests.sizes), is_exact=True)
+REFUSED = Criterion(
+    "refused", lambda evidence: Marked(classify(evidence).refused, evidence.requests.answered), is_exact=True
+)
+STALE = Criterion("stale", lambda evidence: Marked(classify(evidence).stale, evidence.requests.answered), is_exact=True)
+LATE = Criterion("slow", lambda evidence: Marked(classify(evidence).slow, evidence.requests.answered), is_exact=True)
 COUNTED = (FAILED, REFUSED, STALE)  # each request that meets one is in a harm, or is counted as usual
 
 
@@ -61,7 +63,7 @@ def slow_from_ns(usual_ns: NDArray[np.float64]) -> NDArray[np.float64]:
     return np.maximum(SLOW_FACTOR * usual_ns, usual_ns + SLOW_NS)
 
 
-def criteria_of(run: Evidence, baseline: Baseline) -> Iterator[Criterion]:
+def criteria_of(evidence: Evidence, baseline: Baseline) -> Iterator[Criterion]:
     """The criteria for a run's harms. Of one kind, each looks at the requests that the earlier ones left."""
     waits = baseline.waits
     yield from COUNTED
@@ -71,37 +73,37 @@ def criteria_of(run: Evidence, baseline: Baseline) -> Iterator[Criterion]:
     stall_ns = np.minimum(STALL_FACTOR * waits.longest_ns, waits.longest_ns + LONG_STALL_NS).clip(min=STALL_NS)
     stalled = _slower_than(np.maximum(stall_ns, SLOW_FACTOR * waits.longest_ns))
     yield stalled._replace(is_exact=True, mark_signs=None)
-    if run.facts.closed_loops:
-        slower = _slower_than(np.where(_are_closed(run), SLOWER_FACTOR * waits.median_ns, np.inf))
-        yield slower._replace(confirms=_has_less_throughput(run, baseline.usual))
+    if evidence.facts.closed_loops:
+        slower = _slower_than(np.where(_are_closed(evidence), SLOWER_FACTOR * waits.median_ns, np.inf))
+        yield slower._replace(confirms=_has_less_throughput(evidence, baseline.usual))
 
 
 def _slower_than(limits_ns: NDArray[np.float64]) -> Criterion:
     """The criterion that an answer, neither stale nor a refusal, took at least its group's limit."""
 
     def mark(evidence: Evidence) -> Marked:
-        rows, classes = evidence.rows, classify(evidence)
+        requests, classes = evidence.requests, classify(evidence)
         fresh = classes.slow + classes.fine
-        return Marked(np.where(rows.waits_ns >= limits_ns[rows.users], fresh, 0), fresh)
+        return Marked(np.where(requests.waits_ns >= limits_ns[requests.users], fresh, 0), fresh)
 
     def mark_signs(evidence: Evidence) -> Marked:
         """A refusal that takes long holds up a closed loop like any other answer."""
-        rows = evidence.rows
-        closed_loop_refusals = np.where(_are_closed(evidence)[rows.users], evidence.refusals(), 0)
+        requests = evidence.requests
+        closed_loop_refusals = np.where(_are_closed(evidence)[requests.users], evidence.refusals(), 0)
         answers = mark(evidence).judged + closed_loop_refusals
-        return Marked(np.where(rows.waits_ns >= limits_ns[rows.users], answers, 0), answers)
+        return Marked(np.where(requests.waits_ns >= limits_ns[requests.users], answers, 0), answers)
 
     return Criterion("slow", mark, limits_ns=tuple(limits_ns.tolist()), mark_signs=mark_signs)
 
 
-def _are_closed(run: Evidence) -> Mask:
+def _are_closed(evidence: Evidence) -> Mask:
     """For each of `Facts.users`, whether it is of a closed loop."""
-    return np.array([run.facts.is_closed(frozenset([index])) for index in range(len(run.facts.users))], bool)
+    return np.array([evidence.facts.is_closed(frozenset([index])) for index in range(len(evidence.facts.users))], bool)
 
 
-def _has_less_throughput(run: Evidence, usual: Evidence) -> Callable[[UserSet, Span], bool]:
+def _has_less_throughput(evidence: Evidence, usual: Evidence) -> Callable[[UserSet, Span], bool]:
     """A test of whether some users got clearly fewer answers a second in a span than they usually do."""
-    throughput, usual_throughput = Throughput(run), Throughput(usual)
+    throughput, usual_throughput = Throughput(evidence), Throughput(usual)
 
     def is_less(users: UserSet, span: Span) -> bool:
         return throughput.ops_s(users, [span]) <= CLEARLY_LESS * (usual_throughput.overall_ops_s(users) or 0)

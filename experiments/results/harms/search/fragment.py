@@ -14,11 +14,11 @@ class Fragment(NamedTuple):
     criterion: Criterion
     users: UserSet
     spans: tuple[Span, ...]
-    harmed: Indexes  # its harmed requests, as indexes into `Evidence.rows`
+    harmed: Indexes  # its harmed requests, as indexes into `Evidence.requests`
     felt_ns: int  # when users first noticed it; a request can be due before the fault that harms it
     usual_share: float = 0.0  # of these users' requests, those that meet the criterion without faults
     is_total: bool = False  # these users got no answer at all in its spans
-    row: int = NO_ROW  # the row of the table in which it began; see `attribution.py`
+    row: int = NO_ROW  # the row of the table in which it began; see `attribution/`
     begins_with_heal: bool = False  # the heal of its row began it, during the turn of another
 
     @property

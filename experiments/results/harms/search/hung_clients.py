@@ -15,31 +15,33 @@ from splitbrain.experiments.results.harms.search.shortfalls import Shortfalls
 LEAST_NS = 2 * SLACK_NS  # a shorter time says nothing, since the edges of a harm are not exact
 
 
-def lost_throughput(run: Evidence, baseline: Baseline, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
+def lost_throughput(evidence: Evidence, baseline: Baseline, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
     """A slow fragment for each time in which clients still waited for the requests of another fragment.
 
     The new fragments have no requests, since those are already counted in the given ones.
     """
-    closed = [fragment for fragment in fragments if run.facts.is_closed(fragment.users) and fragment.slot != "stale"]
+    closed = [
+        fragment for fragment in fragments if evidence.facts.is_closed(fragment.users) and fragment.slot != "stale"
+    ]
     if not closed:
         return
-    rows = run.rows
-    shortfalls = Shortfalls(run, baseline.usual)
-    is_hung = rows.waits_ns >= slow_from_ns(baseline.waits.p99_ns)[rows.users]
-    criterion = Criterion("slow", lambda _: Marked(np.where(is_hung, rows.sizes, 0), rows.sizes))
+    requests = evidence.requests
+    shortfalls = Shortfalls(evidence, baseline.usual)
+    is_hung = requests.waits_ns >= slow_from_ns(baseline.waits.p99_ns)[requests.users]
+    criterion = Criterion("slow", lambda _: Marked(np.where(is_hung, requests.sizes, 0), requests.sizes))
     stated = list(closed)
     for fragment in closed:
-        due = np.union1d(fragment.harmed, rows.of(fragment.users, fragment.span))
-        hung = rows.where(due[is_hung[due]])
+        due = np.union1d(fragment.harmed, requests.of(fragment.users, fragment.span))
+        hung = requests.where(due[is_hung[due]])
         if not len(hung.sizes):
             continue
-        waiting = clipped(Span(int(hung.due_ns[0]), int(hung.ended_ns.max())), run.facts.span)
+        waiting = clipped(Span(int(hung.due_ns[0]), int(hung.ended_ns.max())), evidence.facts.span)
         covered = (other.spans[0] for other in stated if fragment.users <= other.users)
         for span in shortfalls.within(fragment.users, without(waiting, covered)):
             if length_ns([span]) < LEAST_NS:
                 continue
             felt_ns = span.begin_ns + SLACK_NS
-            turn = run.facts.turns.at(felt_ns)
+            turn = evidence.facts.turns.at(felt_ns)
             is_of_earlier_turn = turn.span.end_ns <= fragment.felt_ns
             row = turn.row if is_of_earlier_turn else fragment.row
             shortfall = Fragment(criterion, fragment.users, spans=(span,), harmed=due[:0], felt_ns=felt_ns, row=row)

@@ -14,12 +14,12 @@ from splitbrain.experiments.results.harms.evidence.gather import Evidence
 from splitbrain.experiments.results.harms.search.criteria import Marked
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.spared import SPARED, named_users, tallies_of
-from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, evidence_of_more, is_gap_by_chance
+from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, is_gap_by_chance, score_of_more
 
 FADING = ("stale", "slow")  # they thin out as replicas or queues catch up, and remain one harm
 
 
-def joined(run: Evidence, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
+def joined(evidence: Evidence, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
     """One fragment for each harm. Each of the given fragments has one span.
 
     Those of different users stay apart: no share and length would hold for both.
@@ -27,33 +27,35 @@ def joined(run: Evidence, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
     alike: dict[object, list[Fragment]] = defaultdict(list)
     for fragment in sorted(fragments, key=lambda fragment: fragment.spans):
         alike[fragment.users, fragment.criterion, fragment.row, fragment.is_total].append(fragment)
-    marks = {criterion: criterion.mark(run) for criterion in {fragment.criterion for fragment in fragments}}
+    marks = {criterion: criterion.mark(evidence) for criterion in {fragment.criterion for fragment in fragments}}
     for parts in alike.values():
         if parts[0].is_total:
             yield _together(parts)
             continue
         marked = marks[parts[0].criterion]
-        bursts = _bursts(run, marked, parts, fragments)
+        bursts = _bursts(evidence, marked, parts, fragments)
         if parts[0].slot in FADING:
             harms = [_together(bursts)]
         else:
-            harms = _by_share(bursts, [_tally(run, marked, burst) for burst in bursts])
+            harms = _by_share(bursts, [_tally(evidence, marked, burst) for burst in bursts])
         for harm in harms:
-            tallies = tallies_of(run, marked, harm.harmed)
-            yield harm._replace(users=named_users(run.facts, harm.users, tallies))
+            tallies = tallies_of(evidence, marked, harm.harmed)
+            yield harm._replace(users=named_users(evidence.facts, harm.users, tallies))
 
 
-def _bursts(run: Evidence, marked: Marked, parts: Sequence[Fragment], everything: Sequence[Fragment]) -> list[Fragment]:
+def _bursts(
+    evidence: Evidence, marked: Marked, parts: Sequence[Fragment], everything: Sequence[Fragment]
+) -> list[Fragment]:
     """Some alike fragments in order of time, with each gap closed across which their harm goes on."""
 
     def goes_on(earlier: Fragment, later: Fragment) -> bool:
         """Whether the gap between two fragments may be chance, and belongs to no other harm."""
         gap = Span(earlier.span.end_ns, later.span.begin_ns)
-        in_gap = run.rows.of(later.users, gap)
-        both = _tally(run, marked, _together([earlier, later]))
-        if not is_gap_by_chance(both, int(run.rows.sizes[in_gap].sum())):
+        in_gap = evidence.requests.of(later.users, gap)
+        both = _tally(evidence, marked, _together([earlier, later]))
+        if not is_gap_by_chance(both, int(evidence.requests.sizes[in_gap].sum())):
             return False
-        if later.slot not in FADING and _differ(_tally(run, marked, earlier), _tally(run, marked, later)):
+        if later.slot not in FADING and _differ(_tally(evidence, marked, earlier), _tally(evidence, marked, later)):
             return False
         if marked.harmed[in_gap].any():
             return False
@@ -68,9 +70,9 @@ def _bursts(run: Evidence, marked: Marked, parts: Sequence[Fragment], everything
     return bursts
 
 
-def _tally(run: Evidence, marked: Marked, fragment: Fragment) -> HarmTally:
+def _tally(evidence: Evidence, marked: Marked, fragment: Fragment) -> HarmTally:
     """How many of its users' requests were harmed in a fragment's spans, and how many could have been."""
-    return marked.tally(np.concatenate([run.rows.of(fragment.users, span) for span in fragment.spans]))
+    return marked.tally(np.concatenate([evidence.requests.of(fragment.users, span) for span in fragment.spans]))
 
 
 def _by_share(bursts: Sequence[Fragment], tallies: Sequence[HarmTally]) -> list[Fragment]:
@@ -87,10 +89,10 @@ def _by_share(bursts: Sequence[Fragment], tallies: Sequence[HarmTally]) -> list[
 
 
 def _differ(*tallies: HarmTally) -> bool:
-    """Whether one of two spans has a far lower share. Its first request is no evidence, since it is always harmed."""
+    """Whether one of two spans has a far lower share. Its first request says nothing, since it is always harmed."""
     without_first = (HarmTally(max(0, harmed - 1), max(0, judged - 1)) for harmed, judged in tallies)
     low, high = sorted(without_first, key=lambda tally: tally.share)
-    return low.share < SPARED * high.share and evidence_of_more(high, low) >= CLEAR
+    return low.share < SPARED * high.share and score_of_more(high, low) >= CLEAR
 
 
 def _together(parts: Sequence[Fragment]) -> Fragment:

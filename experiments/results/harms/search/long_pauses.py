@@ -15,7 +15,7 @@ from splitbrain.experiments.results.harms.search.spared import divided
 from splitbrain.experiments.results.harms.search.total_outages import LONG_PAUSE_NS, Arrivals, are_failures_by_chance
 
 
-def long_pauses(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
+def long_pauses(evidence: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
     """The *pauses* of each workload, region and function: total outages whose requests other fragments count.
 
     The given fragments have their rows, and a pause takes the row of the one in which it began.
@@ -23,13 +23,17 @@ def long_pauses(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
     harms = [fragment for fragment in fragments if fragment.slot in ("failed", "slow")]
     outages = [fragment for fragment in harms if fragment.is_total]
     pauses: list[Fragment] = []
-    for users in _nameable_users(run):
+    for users in _nameable_users(evidence):
         harms_of_users = [fragment for fragment in harms if fragment.users & users]
         if not harms_of_users:
             continue
-        for span in Arrivals(run, run.rows.sizes, users).long_pauses(run.facts.span):
+        for span in Arrivals(evidence, evidence.requests.sizes, users).long_pauses(evidence.facts.span):
             during = [fragment for fragment in harms_of_users if span.cut(*fragment.span)]
-            if during and not _is_stated(users, span, [*outages, *pauses]) and not _is_chance(run, users, span, during):
+            if (
+                during
+                and not _is_stated(users, span, [*outages, *pauses])
+                and not _is_chance(evidence, users, span, during)
+            ):
                 first = _fragment_at_beginning(span, during)
                 felt_ns = max(span.begin_ns + SLACK_NS, first.felt_ns)
                 pause = first._replace(users=users, spans=(span,), harmed=first.harmed[:0], felt_ns=felt_ns)
@@ -37,10 +41,12 @@ def long_pauses(run: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
     return pauses
 
 
-def _nameable_users(run: Evidence) -> Iterator[UserSet]:
+def _nameable_users(evidence: Evidence) -> Iterator[UserSet]:
     """The sets of users that have a short name: each workload, and each of its regions and functions."""
-    for users in run.facts.workloads():
-        yield from dict.fromkeys((users, *divided(run.facts, users, "region"), *divided(run.facts, users, "function")))
+    for users in evidence.facts.workloads():
+        yield from dict.fromkeys(
+            (users, *divided(evidence.facts, users, "region"), *divided(evidence.facts, users, "function"))
+        )
 
 
 def _is_stated(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool:
@@ -57,22 +63,22 @@ def _is_stated(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool
     return True
 
 
-def _is_chance(run: Evidence, users: UserSet, pause: Span, during: Sequence[Fragment]) -> bool:
+def _is_chance(evidence: Evidence, users: UserSet, pause: Span, during: Sequence[Fragment]) -> bool:
     """Whether the failures around a pause explain those of its requests that are in no known outage."""
     partial = [fragment for fragment in during if fragment.slot == "failed" and not fragment.is_total]
     if not partial:
         return False
     outages = [fragment for fragment in during if fragment.is_total and users <= fragment.users]
-    in_pause = run.rows.of(users, pause)
-    unanswered = np.setdiff1d(in_pause, _rows_in(run, outages))
-    others = np.setdiff1d(_rows_in(run, partial), in_pause)
-    return are_failures_by_chance(run, users, unanswered, among=others)
+    in_pause = evidence.requests.of(users, pause)
+    unanswered = np.setdiff1d(in_pause, _indexes_in(evidence, outages))
+    others = np.setdiff1d(_indexes_in(evidence, partial), in_pause)
+    return are_failures_by_chance(evidence, users, unanswered, among=others)
 
 
-def _rows_in(run: Evidence, fragments: Sequence[Fragment]) -> Indexes:
-    """The rows of requests, harmed or not, that the users of some fragments had due in them."""
-    rows = [run.rows.of(fragment.users, span) for fragment in fragments for span in fragment.spans]
-    return np.concatenate([np.zeros(0, np.intp), *rows])
+def _indexes_in(evidence: Evidence, fragments: Sequence[Fragment]) -> Indexes:
+    """The requests, harmed or not, that the users of some fragments had due in them."""
+    indexes = [evidence.requests.of(fragment.users, span) for fragment in fragments for span in fragment.spans]
+    return np.concatenate([np.zeros(0, np.intp), *indexes])
 
 
 def _fragment_at_beginning(span: Span, during: Sequence[Fragment]) -> Fragment:

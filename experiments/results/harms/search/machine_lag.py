@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
 from splitbrain.experiments.results.harms.search.baseline import LEAST_REQUESTS, Baseline
 from splitbrain.experiments.results.harms.search.fragment import Fragment
@@ -24,11 +24,11 @@ from splitbrain.experiments.results.store.timeline import UserGroup
 LATE_NS = 2 * IDLE_LAG_MS * 1e6  # of a request
 
 
-def is_due_to_lag(run: Evidence, baseline: Baseline, fragment: Fragment) -> bool:
+def is_due_to_lag(evidence: Evidence, baseline: Baseline, fragment: Fragment) -> bool:
     """Whether lag explains most of a fragment's requests. One that recurs without lag stays whole."""
     if fragment.slot == "stale":
         return False
-    harmed = run.rows.where(fragment.harmed)
+    harmed = evidence.requests.where(fragment.harmed)
     excess_ns = harmed.waits_ns
     if fragment.slot == "slow":
         usual_waits_ns = np.nan_to_num(baseline.waits.median_ns, posinf=0).astype(np.int64)
@@ -36,27 +36,28 @@ def is_due_to_lag(run: Evidence, baseline: Baseline, fragment: Fragment) -> bool
     return _are_most(harmed, (harmed.lag_ns > 0) & (harmed.lag_ns >= EXPLAINS * excess_ns))
 
 
-def late_times_of(run: Evidence, fragment: Fragment) -> Iterator[LateTime]:
+def late_times_of(evidence: Evidence, fragment: Fragment) -> Iterator[LateTime]:
     """What replaces a fragment that is due to lag, in each of its rows; nothing if an idle machine has as much."""
-    harmed = run.rows.where(fragment.harmed)
+    harmed = evidence.requests.where(fragment.harmed)
     has_failed = fragment.slot != "slow"
     if not has_failed and not _are_most(harmed, harmed.lag_ns >= LATE_NS):
         return
-    rows = np.array([run.facts.row_at(max(due_ns, fragment.felt_ns)) for due_ns in harmed.due_ns.tolist()])
+    rows = np.array([evidence.facts.row_at(max(due_ns, fragment.felt_ns)) for due_ns in harmed.due_ns.tolist()])
     for row in np.unique(rows).tolist():
         in_row = harmed.where(rows == row)
         span = Span(int(in_row.due_ns.min()), min(fragment.span.end_ns, int(in_row.ended_ns.max())))
         yield LateTime(span_ms=_in_ms(span), failed=int(in_row.sizes.sum()) if has_failed else 0, row=row)
 
 
-def with_lateness(impact: Impact, run: Evidence) -> Impact:
+def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
     """Completes an impact whose `machine_late` has the times of the fragments that are due to lag."""
-    times = sorted((*impact.machine_late, *_late_seconds(run)), key=lambda time: time.span_ms)
-    facts = run.facts
+    times = sorted((*impact.machine_late, *_late_seconds(evidence)), key=lambda time: time.span_ms)
+    facts = evidence.facts
     return replace(
         impact,
         machine_late=tuple(times),
-        lag_factors=facts.lag_factors or lag_factors(run, WITH_FACTORS, {}),  # release 49eeb5e kept none in the facts
+        lag_factors=facts.lag_factors
+        or lag_factors(evidence, WITH_FACTORS, {}),  # release 49eeb5e kept none in the facts
         lag_margin_ms=facts.lag_margin_ms,
         lag_nears_timeout=facts.lag_nears_timeout,
     )
@@ -71,12 +72,12 @@ def lagging_users(
     )
 
 
-def _late_seconds(run: Evidence) -> Iterator[LateTime]:
+def _late_seconds(evidence: Evidence) -> Iterator[LateTime]:
     """The seconds in which lag explains most waits. A machine that is always busy makes no harm stand out."""
-    facts, rows = run
+    facts, requests = evidence
     edges_ns = [*range(facts.span.begin_ns, facts.span.end_ns, SECOND), facts.span.end_ns]
     for second in map(Span._make, pairwise(edges_ns)):
-        due = rows.where(slice(*rows.due_ns.searchsorted(second)))
+        due = requests.where(slice(*requests.due_ns.searchsorted(second)))
         if due.sizes.sum() < LEAST_REQUESTS:
             continue
         is_late = due.is_mostly_lag & (due.lag_ns >= LATE_NS)
@@ -84,21 +85,21 @@ def _late_seconds(run: Evidence) -> Iterator[LateTime]:
             yield LateTime(span_ms=_in_ms(second), row=facts.row_at((second.begin_ns + second.end_ns) // 2))
 
 
-def without_lag(run: Evidence) -> Evidence:
+def without_lag(evidence: Evidence) -> Evidence:
     """The best that users could have seen on an idle machine. A request that lag explains is answered in time."""
-    rows = run.rows
-    is_explained = rows.is_mostly_lag
-    on_time = rows._replace(
-        ended_ns=rows.ended_ns - rows.lag_ns,
-        answered=np.where(is_explained, rows.sizes, rows.answered),
-        late=np.where(is_explained, 0, rows.late),
-        errors=np.where(is_explained, 0, rows.errors),
+    requests = evidence.requests
+    is_explained = requests.is_mostly_lag
+    on_time = requests._replace(
+        ended_ns=requests.ended_ns - requests.lag_ns,
+        answered=np.where(is_explained, requests.sizes, requests.answered),
+        late=np.where(is_explained, 0, requests.late),
+        errors=np.where(is_explained, 0, requests.errors),
     )
-    return Evidence(run.facts, on_time)
+    return Evidence(evidence.facts, on_time)
 
 
-def _are_most(rows: RequestRows, is_chosen: Mask) -> bool:
-    return bool(rows.sizes[is_chosen].sum() >= EXPLAINS * rows.sizes.sum())
+def _are_most(requests: RequestColumns, is_chosen: Mask) -> bool:
+    return bool(requests.sizes[is_chosen].sum() >= EXPLAINS * requests.sizes.sum())
 
 
 def _in_ms(span: Span) -> SpanMs:

@@ -25,30 +25,30 @@ class Remainder:
     A harm takes a span of its users' time, with all requests of its kind that were due in it. So none is in two harms.
 
     Attributes:
-        marked: for each request row, how many of its requests are still harmed, and how many could have been. `take`
+        marked: at each index, how many requests are still harmed, and how many could have been. `take`
             and `remove` set both counts to 0 in place, so whoever holds these arrays sees the change at once.
         taken: the fragments found so far, by this criterion and the earlier ones.
     """
 
-    def __init__(self, run: Evidence, criterion: Criterion, is_searched: Mask, taken: list[Taken]) -> None:
+    def __init__(self, evidence: Evidence, criterion: Criterion, is_searched: Mask, taken: list[Taken]) -> None:
         """`taken` has the fragments that earlier criteria have found."""
         self.criterion = criterion
         self.taken = list(taken)
-        self._rows = run.rows
-        harmed, judged = criterion.signs(run)
+        self._requests = evidence.requests
+        harmed, judged = criterion.signs(evidence)
         self.marked = Marked(np.where(is_searched, harmed, 0), judged.copy())
         if criterion.slot == "slow":  # against a calm run, the time before the faults is searched only for its counts
-            self.marked.harmed[run.rows.ended_ns < (run.facts.disturbed_ns or 0)] = 0
-        self._measured = run.facts.span
+            self.marked.harmed[evidence.requests.ended_ns < (evidence.facts.disturbed_ns or 0)] = 0
+        self._measured = evidence.facts.span
         # For each group of users, the spans that harms have taken: in order, and apart from each other.
-        self._taken_times: list[list[Span]] = [[] for _ in run.facts.users]
+        self._taken_times: list[list[Span]] = [[] for _ in evidence.facts.users]
         for fragment, due in taken:
             if fragment.excludes(criterion, fragment.users):
                 self._occupy(fragment.users, due)
 
     def harmed(self, users: UserSet, span: Span) -> Indexes:
-        """The rows of some users that were due in a span, and meet the criterion."""
-        due = self._rows.of(users, span)
+        """Some users' requests that were due in a span, and meet the criterion."""
+        due = self._requests.of(users, span)
         return due[self.marked.harmed[due] > 0]
 
     def free_parts(self, users: UserSet, span: Span) -> list[Span]:
@@ -78,7 +78,7 @@ class Remainder:
 
     def remove(self, users: UserSet, span: Span) -> None:
         """Unmarks the requests that were due in a span, which leaves them out of the further search."""
-        due = self._rows.of(users, span)
+        due = self._requests.of(users, span)
         self.marked.harmed[due] = 0
         self.marked.judged[due] = 0
 

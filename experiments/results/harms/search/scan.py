@@ -51,7 +51,7 @@ def _proven_candidates(users: UserSet, spans: Iterable[Span]) -> list[_Candidate
     return [_Candidate(users, span, within=span, is_proven=True) for span in spans]
 
 
-def search(run: Evidence, baseline: Baseline, criteria: Iterable[Criterion], is_searched: Mask) -> list[Fragment]:
+def search(evidence: Evidence, baseline: Baseline, criteria: Iterable[Criterion], is_searched: Mask) -> list[Fragment]:
     """The fragments of harm among the requests that `is_searched` selects.
 
     The criteria are applied in order, and each sees what the earlier ones have found. The fragments are not yet
@@ -59,28 +59,28 @@ def search(run: Evidence, baseline: Baseline, criteria: Iterable[Criterion], is_
     """
     taken: list[Taken] = []
     for criterion in criteria:
-        remainder = Remainder(run, criterion, is_searched, taken)
+        remainder = Remainder(evidence, criterion, is_searched, taken)
         if not remainder.marked.harmed.any():
             continue
         if criterion.slot in ("stale", "refused"):
             # Only some functions can be stale or refused, so the callers of the others are left out.
-            workloads = callers(run, remainder.marked.harmed)
+            workloads = callers(evidence, remainder.marked.harmed)
         else:
-            workloads = list(run.facts.workloads())
-        criterion_search = _Search(run, baseline, remainder)
+            workloads = list(evidence.facts.workloads())
+        criterion_search = _Search(evidence, baseline, remainder)
         for workload_users in workloads:
             criterion_search.search_workload(workload_users)
         taken = remainder.taken
     return [fragment for fragment, _ in taken]
 
 
-def callers(run: Evidence, counts: Column) -> list[UserSet]:
+def callers(evidence: Evidence, counts: Column) -> list[UserSet]:
     """For each workload, its users who call a function of which `counts` counts any request."""
-    groups = run.facts.users
-    counted_groups = set(run.rows.users[counts > 0].tolist())
+    groups = evidence.facts.users
+    counted_groups = set(evidence.requests.users[counts > 0].tolist())
     functions = {groups[index].function for index in counted_groups}
     all_callers = {index for index, group in enumerate(groups) if group.function in functions}
-    return [users & all_callers for users in run.facts.workloads() if users & all_callers]
+    return [users & all_callers for users in evidence.facts.workloads() if users & all_callers]
 
 
 class _Search:
@@ -90,24 +90,24 @@ class _Search:
     a tally or a candidate from before a call of any `_record...` method may be out of date after it.
     """
 
-    def __init__(self, run: Evidence, baseline: Baseline, remainder: Remainder) -> None:
-        self._run = run
-        self._facts = run.facts
-        self._rows = run.rows
+    def __init__(self, evidence: Evidence, baseline: Baseline, remainder: Remainder) -> None:
+        self._evidence = evidence
+        self._facts = evidence.facts
+        self._requests = evidence.requests
         self._baseline = baseline
         self._remainder = remainder
         self._criterion = remainder.criterion
-        self._significance = Significance(run, baseline, self._criterion)
-        self._outages = OutageSearch(run, baseline, remainder)
-        self._is_counted = self._criterion.mark(run).harmed > 0
+        self._significance = Significance(evidence, baseline, self._criterion)
+        self._outages = OutageSearch(evidence, baseline, remainder)
+        self._is_counted = self._criterion.mark(evidence).harmed > 0
         # These have only the baseline's counted requests, since a fragment's own are compared with them.
         self._usual_tallies = tallies_of(baseline.usual, self._criterion.mark(baseline.usual), slice(None))
 
     def search_workload(self, everyone: UserSet) -> None:
         """Searches all users of a workload together, and then each of their regions, functions and groups."""
-        initially_marked_rows = np.flatnonzero(self._remainder.marked.harmed)
+        initially_marked_indexes = np.flatnonzero(self._remainder.marked.harmed)
         for users in (everyone, *subsets_of(self._facts, everyone)):
-            still_marked = tallies_of(self._run, self._remainder.marked, initially_marked_rows)
+            still_marked = tallies_of(self._evidence, self._remainder.marked, initially_marked_indexes)
             if still_marked.of(users).harmed:
                 self._search_users(users)
 
@@ -173,8 +173,8 @@ class _Search:
 
     def _hit_users(self, candidate: _Candidate) -> UserSet:
         """A candidate's users, without the regions or functions that were spared."""
-        due_rows = self._rows.of(candidate.users, candidate.span)
-        tallies = tallies_of(self._run, self._remainder.marked, due_rows)
+        due_indexes = self._requests.of(candidate.users, candidate.span)
+        tallies = tallies_of(self._evidence, self._remainder.marked, due_indexes)
         return hit_users(self._facts, candidate.users, tallies, self._significance.usual)
 
     # Finding candidates. These methods change nothing.
@@ -184,12 +184,12 @@ class _Search:
         candidates = []
         is_closed_loop = self._facts.is_closed(users)
         for searched in searched_spans:
-            due_rows = self._rows.of(users, searched)
-            for stretch in self._significance.stretches(users, due_rows, self._remainder.marked):
+            due_indexes = self._requests.of(users, searched)
+            for stretch in self._significance.stretches(users, due_indexes, self._remainder.marked):
                 if is_closed_loop:
-                    span = self._closed_loop_span(due_rows, stretch)
+                    span = self._closed_loop_span(due_indexes, stretch)
                 else:
-                    span = self._open_loop_span(due_rows, stretch)
+                    span = self._open_loop_span(due_indexes, stretch)
                 candidates.append(_Candidate(users, clipped(span, searched), within=searched))
         return candidates
 
@@ -206,7 +206,7 @@ class _Search:
         searched = clipped(Span(span.begin_ns - margin_ns, span.end_ns + margin_ns), candidate.within)
         return [nearby for nearby in self._candidates(fewer_users, [searched]) if span.cut(*nearby.span) > 0]
 
-    def _open_loop_span(self, due_rows: Indexes, stretch: Stretch) -> Span:
+    def _open_loop_span(self, due_indexes: Indexes, stretch: Stretch) -> Span:
         """The span of a stretch of users who send at a fixed rate. `stretch` has indexes into `due_rows`.
 
         The harm began and ended at some time between two requests, so the span reaches halfway to the requests before
@@ -215,7 +215,7 @@ class _Search:
         step_ns = self._facts.step_ns
 
         def due_ns(index: int) -> int:
-            return int(self._rows.due_ns[due_rows[index]])
+            return int(self._requests.due_ns[due_indexes[index]])
 
         begin_ns = due_ns(stretch.first)
         end_ns = due_ns(stretch.stop - 1) + step_ns
@@ -223,24 +223,24 @@ class _Search:
             gap_before_ns = begin_ns - due_ns(stretch.first - 1) - step_ns
             since_first_fault_ns = begin_ns - (self._facts.disturbed_ns or 0)
             begin_ns -= max(0, min(gap_before_ns // 2, since_first_fault_ns))
-        if stretch.stop < len(due_rows):
+        if stretch.stop < len(due_indexes):
             gap_after_ns = due_ns(stretch.stop) - end_ns
             end_ns += max(0, gap_after_ns) // 2
         return Span(begin_ns, end_ns)
 
-    def _closed_loop_span(self, due_rows: Indexes, stretch: Stretch) -> Span:
+    def _closed_loop_span(self, due_indexes: Indexes, stretch: Stretch) -> Span:
         """The span of a stretch of users who wait for each answer before they send again.
 
         It ends when their throughput is back. If that was never low, it ends with the last harmed request.
         """
-        stretch_rows = due_rows[stretch.first : stretch.stop]
-        is_marked = self._remainder.marked.harmed[stretch_rows] > 0
-        harmed = self._rows.where(stretch_rows[is_marked])
+        stretch_indexes = due_indexes[stretch.first : stretch.stop]
+        is_marked = self._remainder.marked.harmed[stretch_indexes] > 0
+        harmed = self._requests.where(stretch_indexes[is_marked])
         begin_ns = int(harmed.due_ns[0])
         all_sent_ns = int(harmed.due_ns[-1]) + self._facts.step_ns
         all_ended_ns = int(harmed.ended_ns.max(initial=all_sent_ns))
 
-        senders = frozenset(self._rows.users[due_rows].tolist())
+        senders = frozenset(self._requests.users[due_indexes].tolist())
         low_throughput_spans = self._shortfalls.within(senders, [Span(begin_ns, all_ended_ns)])
         if low_throughput_spans:
             return Span(begin_ns, max(all_sent_ns, low_throughput_spans[-1].end_ns))
@@ -248,11 +248,11 @@ class _Search:
 
     @cached_property
     def _shortfalls(self) -> Shortfalls:
-        return Shortfalls(self._run, self._baseline.usual)
+        return Shortfalls(self._evidence, self._baseline.usual)
 
     def _first_felt_ns(self, users: UserSet, span: Span) -> int:
         """When users first noticed a harm: its first harmed request ended, or had taken longer than usual."""
-        first_harmed = self._rows.where(self._remainder.harmed(users, span)[:1])
+        first_harmed = self._requests.where(self._remainder.harmed(users, span)[:1])
         overdue_ns = int(first_harmed.due_ns[0]) + self._baseline.usual_wait_ns(first_harmed.users) + SLACK_NS
         return min(int(first_harmed.ended_ns[0]), overdue_ns)
 
@@ -275,9 +275,9 @@ class _Search:
         Args:
             unanswered: the time without any answer, if the fragment is a total outage.
         """
-        marked_rows = self._remainder.harmed(users, due)
-        counted_rows = marked_rows[self._is_counted[marked_rows]]
-        if not len(counted_rows):
+        marked_indexes = self._remainder.harmed(users, due)
+        counted_indexes = marked_indexes[self._is_counted[marked_indexes]]
+        if not len(counted_indexes):
             self._remainder.remove(users, due)
             return
         felt_ns = self._first_felt_ns(users, due)
@@ -288,7 +288,7 @@ class _Search:
             self._criterion,
             users,
             spans=(unanswered or due,),
-            harmed=counted_rows,
+            harmed=counted_indexes,
             felt_ns=felt_ns,
             usual_share=self._usual_tallies.of(users).share,
             is_total=unanswered is not None,

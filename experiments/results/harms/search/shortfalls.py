@@ -20,8 +20,8 @@ MOST_WINDOWS = 200  # of a span
 class Shortfalls:
     """When a run's closed loops got fewer answers than they do without faults."""
 
-    def __init__(self, run: Evidence, usual: Evidence) -> None:
-        self.actual = Throughput(run)
+    def __init__(self, evidence: Evidence, usual: Evidence) -> None:
+        self.actual = Throughput(evidence)
         self.usual = Throughput(usual)
 
     def within(self, users: UserSet, spans: Sequence[Span]) -> list[Span]:

@@ -1,13 +1,13 @@
 """Decides whether more of some users' requests meet a criterion than without faults, beyond chance.
 
-*Evidence* is the logarithm of a likelihood ratio, and a *stretch* is a series of consecutive requests of which more are
+A *score* is the logarithm of a likelihood ratio, and a *stretch* is a series of consecutive requests of which more are
 harmed than usual. No threshold depends on what comes after a stretch, so a longer run finds the same.
 """
 
 from math import log
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Indexes, RequestRows, UserSet
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Indexes, RequestColumns, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.criteria import STALL_NS, Criterion, Marked
@@ -16,14 +16,14 @@ from splitbrain.experiments.results.harms.search.stretches import (
     CLEAR,
     GAP_NS,
     HarmTally,
-    MarkedRows,
+    MarkedSeries,
     Stretch,
-    evidence_of_more,
+    score_of_more,
     stretches,
 )
 
-BEYOND_CHANCE = 9.0  # the evidence for a stretch that begins with the first fault; later ones need a little more
-BEYOND_BURSTS = 2  # times the evidence of the clearest stretch without faults: queues harm requests in bursts
+BEYOND_CHANCE = 9.0  # the least score of a stretch that begins with the first fault; later ones need a little more
+BEYOND_BURSTS = 2  # times the score of the clearest stretch without faults: queues harm requests in bursts
 RAREST = 0.001  # the usual share of what never happened without faults
 ASSUMED_REQUESTS = 10  # unharmed ones, for users who had fewer without faults
 
@@ -31,8 +31,8 @@ ASSUMED_REQUESTS = 10  # unharmed ones, for users who had fewer without faults
 class Significance:
     """The tests of one run against its baseline, by one criterion."""
 
-    def __init__(self, run: Evidence, baseline: Baseline, criterion: Criterion) -> None:
-        self._facts, self._rows = run
+    def __init__(self, evidence: Evidence, baseline: Baseline, criterion: Criterion) -> None:
+        self._facts, self._requests = evidence
         self._baseline = baseline
         self._criterion = criterion
         self._marked_usual = criterion.signs(baseline.usual)
@@ -42,21 +42,19 @@ class Significance:
         self._usual_bursts: dict[UserSet, float] = {}
 
     def stretches(self, users: UserSet, due: Indexes, marked: Marked) -> list[Stretch]:
-        """The stretches among some rows of these users that stand out, the clearest first."""
-        series = self._series(self._rows, marked, due)
+        """The stretches among some requests of these users that stand out, the clearest first."""
+        series = self._series(self._requests, marked, due)
         if not self._is_certain(users):
             beyond_chance = stretches(series, BEYOND_CHANCE)
-            return [
-                stretch for stretch in beyond_chance if stretch.evidence >= BEYOND_BURSTS * self._usual_burst(users)
-            ]
+            return [stretch for stretch in beyond_chance if stretch.score >= BEYOND_BURSTS * self._usual_burst(users)]
         # A clear recovery ends a stretch of failures, however short it is. Other harms, and a closed loop's requests,
         # come in bursts by nature.
         ends_at_any_gap = self._criterion.slot == "failed" and not self._facts.is_closed(users)
-        return stretches(series, least_evidence=0, least_gap_ns=0 if ends_at_any_gap else GAP_NS)
+        return stretches(series, least_score=0, least_gap_ns=0 if ends_at_any_gap else GAP_NS)
 
     def is_harm(self, users: UserSet, span: Span, marked: Marked) -> bool:
         """Whether the requests of a span, of which some are marked, are worse than without faults."""
-        due = self._rows.of(users, span)
+        due = self._requests.of(users, span)
         seen = marked.tally(due)
         harmed = due[marked.harmed[due] > 0]
         is_clear = self._is_beyond_chance(users, span, seen) and not self._is_one_queue(harmed, span)
@@ -72,13 +70,13 @@ class Significance:
         if usual.harmed or not self._criterion.is_exact:
             return False
         others = self.usual.of(self._facts.workload_of(users) - users)
-        return not others.harmed or evidence_of_more(others, usual) >= CLEAR
+        return not others.harmed or score_of_more(others, usual) >= CLEAR
 
     def _is_one_queue(self, harmed: Indexes, span: Span) -> bool:
         """Whether some slow requests all waited in one short queue, which makes them a single event of chance."""
         if self._criterion.slot != "slow":
             return False
-        slow = self._rows.where(harmed)
+        slow = self._requests.where(harmed)
         return bool(min(length_ns([span]), slow.ended_ns.max() - slow.due_ns[0]) < STALL_NS)
 
     def _is_beyond_chance(self, users: UserSet, span: Span, seen: HarmTally) -> bool:
@@ -86,22 +84,26 @@ class Significance:
         usual = HarmTally(harmed, max(judged, ASSUMED_REQUESTS))
         # Chance had a try in each earlier span of this length since the first fault, so a late span needs more.
         earlier_spans = max(0, span.begin_ns - (self._facts.disturbed_ns or 0)) / length_ns([span])
-        return evidence_of_more(seen, usual) >= BEYOND_CHANCE + log(1 + earlier_spans)
+        return score_of_more(seen, usual) >= BEYOND_CHANCE + log(1 + earlier_spans)
 
     def _is_as_in_calm_run(self, users: UserSet, span: Span, seen: HarmTally) -> bool:
         """Whether the calm run fared about as badly at that time, as when the load rises in both."""
         if self._baseline.calm is None or self._marked_calm is None:
             return False
-        meanwhile = self._marked_calm.tally(self._baseline.calm.rows.of(users, span))
-        return meanwhile.share > self.usual.of(users).share and evidence_of_more(seen, meanwhile) < CLEAR
+        meanwhile = self._marked_calm.tally(self._baseline.calm.requests.of(users, span))
+        return meanwhile.share > self.usual.of(users).share and score_of_more(seen, meanwhile) < CLEAR
 
     def _usual_burst(self, users: UserSet) -> float:
-        """The evidence of the clearest stretch without faults."""
+        """The score of the clearest stretch without faults."""
         if users not in self._usual_bursts:
-            rows = self._baseline.usual.rows
-            bursts = stretches(self._series(rows, self._marked_usual, rows.of(users)), BEYOND_CHANCE / BEYOND_BURSTS)
-            self._usual_bursts[users] = bursts[0].evidence if bursts else 0.0
+            requests = self._baseline.usual.requests
+            bursts = stretches(
+                self._series(requests, self._marked_usual, requests.of(users)), BEYOND_CHANCE / BEYOND_BURSTS
+            )
+            self._usual_bursts[users] = bursts[0].score if bursts else 0.0
         return self._usual_bursts[users]
 
-    def _series(self, rows: RequestRows, marked: Marked, due: Indexes) -> MarkedRows:
-        return MarkedRows(rows.due_ns[due], marked.harmed[due], marked.judged[due], self._usual_shares[rows.users[due]])
+    def _series(self, requests: RequestColumns, marked: Marked, due: Indexes) -> MarkedSeries:
+        return MarkedSeries(
+            requests.due_ns[due], marked.harmed[due], marked.judged[due], self._usual_shares[requests.users[due]]
+        )

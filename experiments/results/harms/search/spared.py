@@ -8,10 +8,10 @@ from numpy.typing import NDArray
 
 from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Facts, Indexes, UserSet
 from splitbrain.experiments.results.harms.search.criteria import Marked
-from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, evidence_of_more
+from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, score_of_more
 
 SPARED = 0.5  # users are spared if their excess over their usual share is below this part of the others' excess
-PER_CUT = 0.75  # more evidence for each way to divide the users, since chance has that many tries
+PER_CUT = 0.75  # added to the least score for each way to divide the users, since chance has that many tries
 
 
 class Tallies(NamedTuple):
@@ -30,15 +30,15 @@ class _Cut(NamedTuple):
     """A way to divide some users into those who were hit and those who were spared."""
 
     hit: UserSet
-    evidence: float
+    score: float
 
 
-def tallies_of(evidence: Evidence, marked: Marked, rows: Indexes | slice) -> Tallies:
-    """Sums the marks of some rows of requests by their group of users."""
-    groups = evidence.rows.users[rows]
+def tallies_of(evidence: Evidence, marked: Marked, chosen: Indexes | slice) -> Tallies:
+    """Sums the marks of some requests by their group of users."""
+    groups = evidence.requests.users[chosen]
 
     def by_group(counts: Column) -> Column:
-        return np.bincount(groups, weights=counts[rows], minlength=len(evidence.facts.users)).astype(np.int64)
+        return np.bincount(groups, weights=counts[chosen], minlength=len(evidence.facts.users)).astype(np.int64)
 
     return Tallies(by_group(marked.harmed), by_group(marked.judged))
 
@@ -66,7 +66,7 @@ def hit_users(facts: Facts, users: UserSet, seen: Tallies, usual: Tallies) -> Us
     regions = divided(facts, users, "region")
     functions = divided(facts, users, "function")
     if cuts := [*_cuts(regions, seen, usual), *_cuts(functions, seen, usual)]:
-        return max(cuts, key=lambda cut: cut.evidence).hit
+        return max(cuts, key=lambda cut: cut.score).hit
     return named_users(facts, users, seen)
 
 
@@ -85,11 +85,11 @@ def _cuts(subsets: Sequence[UserSet], seen: Tallies, usual: Tallies) -> Iterator
         return seen.of(users).share - usual.of(users).share
 
     ranked = sorted((subset for subset in subsets if seen.of(subset).judged), key=excess, reverse=True)
-    least_evidence = CLEAR + PER_CUT * (len(ranked) - 1)
+    least_score = CLEAR + PER_CUT * (len(ranked) - 1)
     for hit_count in range(1, len(ranked)):
         hit = frozenset().union(*ranked[:hit_count])
         spared = frozenset().union(*ranked[hit_count:])
         least_hit = ranked[hit_count - 1]
-        evidence = evidence_of_more(seen.of(hit), seen.of(spared))
-        if evidence >= least_evidence and seen.of(least_hit).harmed and excess(spared) < SPARED * excess(hit):
-            yield _Cut(hit, evidence)
+        score = score_of_more(seen.of(hit), seen.of(spared))
+        if score >= least_score and seen.of(least_hit).harmed and excess(spared) < SPARED * excess(hit):
+            yield _Cut(hit, score)

@@ -1,6 +1,6 @@
 """Finds the stretches of a series of requests in which more are harmed than usual.
 
-Evidence is the logarithm of a likelihood ratio, so that 10 stands for odds of about 20,000 to 1.
+A *score* is the logarithm of a likelihood ratio, so that 10 stands for odds of about 20,000 to 1.
 
 Source: the maximal scoring segments of Ruzzo and Tompa, 1999; the G-test, as in Sokal and Rohlf, "Biometry".
 """
@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-CLEAR = 5.0  # the evidence for a difference that was looked for in one place
+CLEAR = 5.0  # the least score of a difference that was looked for in one place
 # The *levels* of harm that are tried: each is a share of the requests that would be unharmed without faults.
 EXCESSES = np.array([0.003, 0.01, 0.03, 0.1, 0.3, 0.6, 0.95])[:, None]
 GAP_NS = 1_000_000_000  # a shorter recovery does not end a stretch of harm that comes in bursts
@@ -30,8 +30,8 @@ class HarmTally(NamedTuple):
         return self.harmed / self.judged if self.judged else 0.0
 
 
-class MarkedRows(NamedTuple):
-    """Rows of requests in order of time. All arrays have one length."""
+class MarkedSeries(NamedTuple):
+    """Requests in order of time. All arrays have one length."""
 
     due_ns: NDArray[np.int64]
     harmed: NDArray[np.int64]
@@ -40,15 +40,15 @@ class MarkedRows(NamedTuple):
 
 
 class Stretch(NamedTuple):
-    """Consecutive rows, of which the first and the last are harmed."""
+    """Consecutive requests, of which the first and the last are harmed."""
 
-    evidence: float
+    score: float
     first: int
     stop: int
 
 
-def evidence_of_more(some: HarmTally, others: HarmTally) -> float:
-    """The evidence that a larger share of some requests is harmed than of others; 0 if it is not larger."""
+def score_of_more(some: HarmTally, others: HarmTally) -> float:
+    """The score for the claim that a larger share of some requests is harmed than of others; 0 if it is not larger."""
     if some.share <= others.share or not others.judged:
         return 0.0
     together = HarmTally(some.harmed + others.harmed, some.judged + others.judged)
@@ -56,7 +56,7 @@ def evidence_of_more(some: HarmTally, others: HarmTally) -> float:
 
 
 def is_gap_by_chance(tally: HarmTally, unharmed: int) -> bool:
-    """Whether so many unharmed requests in a row may well occur among some, of which any could be harmed."""
+    """Whether so many unharmed consecutive requests may well occur among some, of which any could be harmed."""
     return tally.harmed * (1 - tally.share) ** unharmed > exp(-CLEAR)
 
 
@@ -65,18 +65,18 @@ def _likelihood(tally: HarmTally) -> float:
     return sum(count * log(count / tally.judged) for count in (tally.harmed, tally.judged - tally.harmed) if count > 0)
 
 
-def stretches(series: MarkedRows, least_evidence: float, least_gap_ns: int = GAP_NS) -> list[Stretch]:
-    """All stretches with so much evidence, the clearest first. They don't overlap, and have no gap.
+def stretches(series: MarkedSeries, least_score: float, least_gap_ns: int = GAP_NS) -> list[Stretch]:
+    """All stretches with at least some score, the clearest first. They don't overlap, and have no gap.
 
-    If no evidence is needed, they cover every harmed request.
+    If that is 0, they cover every harmed request.
     """
     if not series.harmed.any():
         return []
-    return sorted(_stretches(series, least_evidence, least_gap_ns), reverse=True)
+    return sorted(_stretches(series, least_score, least_gap_ns), reverse=True)
 
 
-def _stretches(series: MarkedRows, least_evidence: float, least_gap_ns: int) -> Iterator[Stretch]:
-    """Takes the best stretch of the series, and goes on with the rows on both sides. One with a gap is split."""
+def _stretches(series: MarkedSeries, least_score: float, least_gap_ns: int) -> Iterator[Stretch]:
+    """Takes the best stretch of the series, and goes on with the requests on both sides. One with a gap is split."""
     edges, totals = _scored_blocks(series)
     parts = [(0, len(series.due_ns))]
     while parts:
@@ -86,10 +86,10 @@ def _stretches(series: MarkedRows, least_evidence: float, least_gap_ns: int) -> 
             continue
         first_block, stop_block = edges.searchsorted([harmed[0], harmed[-1] + 1]).tolist()
         blocks = _best(totals, first_block, stop_block)
-        best = Stretch(blocks.evidence, int(edges[blocks.first]), int(edges[blocks.stop]))
-        if best.evidence < least_evidence:
+        best = Stretch(blocks.score, int(edges[blocks.first]), int(edges[blocks.stop]))
+        if best.score < least_score:
             continue
-        if best.first == best.stop:  # too few of a row's many requests are harmed to score
+        if best.first == best.stop:  # too few of the many requests at one index are harmed to score
             yield Stretch(0.0, int(harmed[0]), int(harmed[-1]) + 1)
         elif gap := _gap(series, best, least_gap_ns):
             parts += [(first, gap.first), (gap.first, gap.stop), (gap.stop, stop)]
@@ -98,10 +98,10 @@ def _stretches(series: MarkedRows, least_evidence: float, least_gap_ns: int) -> 
             parts += [(first, best.first), (best.stop, stop)]
 
 
-def _scored_blocks(series: MarkedRows) -> tuple[NDArray[np.intp], NDArray[np.float64]]:
-    """The rows at which a stretch can begin or stop, and the `_totals` of the blocks between them.
+def _scored_blocks(series: MarkedSeries) -> tuple[NDArray[np.intp], NDArray[np.float64]]:
+    """The indexes at which a stretch can begin or stop, and the `_totals` of the blocks between them.
 
-    Neighbouring rows are one block if all of their requests are harmed, or none.
+    Neighbouring indexes are one block if all of their requests are harmed, or none.
     """
     is_spared = series.harmed == 0
     is_hit = ~is_spared & (series.harmed == series.judged)
@@ -119,7 +119,7 @@ def _scored_blocks(series: MarkedRows) -> tuple[NDArray[np.intp], NDArray[np.flo
 
 
 def _totals(scores: NDArray[np.float64]) -> NDArray[np.float64]:
-    """(levels, rows + 1): the sums of the scores before each row."""
+    """(levels, indexes + 1): the sums of the scores before each index."""
     totals = np.zeros((len(scores), scores.shape[1] + 1))
     scores.cumsum(axis=1, out=totals[:, 1:])
     return totals
@@ -134,9 +134,9 @@ def _best(totals: NDArray[np.float64], first: int, stop: int) -> Stretch:
     return Stretch(float(gains[level, end]), first + end - length, first + end)
 
 
-def _gap(series: MarkedRows, stretch: Stretch, least_ns: int) -> Stretch | None:
+def _gap(series: MarkedSeries, stretch: Stretch, least_ns: int) -> Stretch | None:
     """The clearest part of a stretch in which far fewer were harmed."""
-    due_ns, harmed, judged, usual = MarkedRows._make(column[stretch.first : stretch.stop] for column in series)
+    due_ns, harmed, judged, usual = MarkedSeries._make(column[stretch.first : stretch.stop] for column in series)
     share = HarmTally(harmed.sum(), judged.sum()).share
     usual_share = usual.mean()
     if not usual_share < share < 1 or due_ns[-1] - due_ns[0] < least_ns:
@@ -145,17 +145,17 @@ def _gap(series: MarkedRows, stretch: Stretch, least_ns: int) -> Stretch | None:
         share = _share_in_bursts(harmed, judged)
     gap_share = usual_share + GAP_EXCESS * (share - usual_share)
     scores = harmed * log(gap_share / share) + (judged - harmed) * log((1 - gap_share) / (1 - share))
-    evidence, first, stop = _best(_totals(scores[None]), 0, len(scores))
-    if evidence < CLEAR + log(harmed.sum()) or due_ns[stop - 1] - due_ns[first] < least_ns:
+    score, first, stop = _best(_totals(scores[None]), 0, len(scores))
+    if score < CLEAR + log(harmed.sum()) or due_ns[stop - 1] - due_ns[first] < least_ns:
         return None
-    return Stretch(evidence, stretch.first + first, stretch.first + stop)
+    return Stretch(score, stretch.first + first, stretch.first + stop)
 
 
 def _share_in_bursts(harmed: NDArray[np.int64], judged: NDArray[np.int64]) -> float:
-    """The share right after a harmed row, if that is clearly higher. Several gaps would hide each other in the mean."""
+    """The share right after a harmed request, if that is clearly higher. In the mean, gaps would hide each other."""
     follows_harm = np.r_[False, harmed[:-1] > 0]
     after_harm = HarmTally(harmed[follows_harm].sum(), judged[follows_harm].sum())
     elsewhere = HarmTally(harmed[~follows_harm].sum(), judged[~follows_harm].sum())
-    if after_harm.share < 1 and evidence_of_more(after_harm, elsewhere) >= CLEAR:
+    if after_harm.share < 1 and score_of_more(after_harm, elsewhere) >= CLEAR:
         return after_harm.share
     return HarmTally(harmed.sum(), judged.sum()).share

@@ -4,7 +4,7 @@ An outage is measured by its *pause*, the time between two consecutive answers, 
 clients' timeout. A pause counts only if requests were waiting in it, and if it is too long for chance.
 
 Users in an *open loop* send at their own rate. Those in a *closed loop* wait for each answer before they send again.
-A request is *due* when its user wants to send it. A *row* is an index into `RequestRows`, and has one or more requests.
+A request is *due* when its user wants to send it.
 """
 
 from collections.abc import Callable, Iterator
@@ -19,7 +19,7 @@ from splitbrain.experiments.results.harms.evidence.gather import (
     Column,
     Evidence,
     Indexes,
-    RequestRows,
+    RequestColumns,
     UserSet,
 )
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
@@ -54,47 +54,47 @@ class Arrivals:
     A pause is known by its index: pause `i` lasts from `_arrivals_ns[i - 1]` to `_arrivals_ns[i]`.
     """
 
-    def __init__(self, run: Evidence, counts: Column, users: UserSet) -> None:
-        """`counts` has the number of harmed requests in each row."""
+    def __init__(self, evidence: Evidence, counts: Column, users: UserSet) -> None:
+        """`counts` has the number of harmed requests at each index."""
         self._harmed_counts = counts
-        self._rows = run.rows
+        self._requests = evidence.requests
         self._users = users
-        self._is_closed_loop = run.facts.is_closed(users)
-        self._step_ns = run.facts.step_ns
+        self._is_closed_loop = evidence.facts.is_closed(users)
+        self._step_ns = evidence.facts.step_ns
 
-        sent_rows = run.rows.of(users)
-        self._answered_rows = sent_rows[run.rows.answered[sent_rows] > 0]
+        sent_indexes = evidence.requests.of(users)
+        self._answered_indexes = sent_indexes[evidence.requests.answered[sent_indexes] > 0]
         # The two added times give a pause before the first answer and one after the last.
-        answers_ns = np.sort(run.rows.ended_ns[self._answered_rows])
+        answers_ns = np.sort(evidence.requests.ended_ns[self._answered_indexes])
         self._arrivals_ns = np.concatenate(([-1], answers_ns, [NEVER_NS]))
-        request_count = run.rows.sizes[sent_rows].sum()
-        self._mean_interval_ns = run.facts.span.end_ns / max(1, request_count)
+        request_count = evidence.requests.sizes[sent_indexes].sum()
+        self._mean_interval_ns = evidence.facts.span.end_ns / max(1, request_count)
 
     @cached_property
-    def _answers(self) -> RequestRows:
-        return self._rows.where(self._answered_rows)
+    def _answers(self) -> RequestColumns:
+        return self._requests.where(self._answered_indexes)
 
     def outage_of_most(self, harmed: Indexes, within: Span, usual_wait_ns: int) -> TotalOutage | None:
         """The outage in whose pause more than half of some harmed requests waited; None if there is none."""
-        due_ns = self._rows.due_ns[harmed]
+        due_ns = self._requests.due_ns[harmed]
         # A request belongs to the pause at the middle of its wait, since a closed loop's client may hang long before
         # the others do. In an open loop, it belongs at the latest to the pause in which its answer would usually come.
-        half_wait_ns = (self._rows.ended_ns[harmed] - due_ns) // 2
+        half_wait_ns = (self._requests.ended_ns[harmed] - due_ns) // 2
         longest_offset_ns = None if self._is_closed_loop else usual_wait_ns
-        pause_of_row = self._arrivals_ns.searchsorted(due_ns + half_wait_ns.clip(0, longest_offset_ns))
+        pause_of_request = self._arrivals_ns.searchsorted(due_ns + half_wait_ns.clip(0, longest_offset_ns))
 
         harmed_counts = self._harmed_counts[harmed]
-        first_pause = int(pause_of_row.min())
-        counts_by_pause = np.bincount(pause_of_row - first_pause, weights=harmed_counts)
+        first_pause = int(pause_of_request.min())
+        counts_by_pause = np.bincount(pause_of_request - first_pause, weights=harmed_counts)
         if 2 * counts_by_pause.max() <= harmed_counts.sum():
             return None
         pause = first_pause + int(counts_by_pause.argmax())
-        first_due_ns = int(due_ns[pause_of_row == pause][0])
+        first_due_ns = int(due_ns[pause_of_request == pause][0])
         return self._outage_in(pause, first_due_ns, within, usual_wait_ns)
 
     def longest_outage(self, harmed: Indexes, within: Span, usual_wait_ns: int) -> TotalOutage | None:
         """The outage in the longest pause during some harmed requests; None unless it is long or stands out."""
-        requests = self._rows.where(harmed)
+        requests = self._requests.where(harmed)
         begin_ns = requests.due_ns[0]
         end_ns = min(within.end_ns, requests.ended_ns.max())
         first_pause, last_pause = self._arrivals_ns.searchsorted([begin_ns, end_ns]).tolist()
@@ -119,20 +119,24 @@ class Arrivals:
 
     def long_pauses(self, within: Span) -> Iterator[Span]:
         """The times of a second or more in which requests were waiting, and none was answered."""
-        sent = self._rows.where(self._rows.of(self._users))
-        latest_end_ns = np.maximum.accumulate(sent.ended_ns)  # for each row, of itself and all rows before it
+        sent = self._requests.where(self._requests.of(self._users))
+        latest_end_ns = np.maximum.accumulate(sent.ended_ns)  # of each request and all before it
         edges_ns = self._arrivals_ns.clip(within.begin_ns, within.end_ns)
         for index in np.flatnonzero(np.diff(edges_ns) >= LONG_PAUSE_NS):
             pause = Span(int(edges_ns[index]) + self._step_ns, int(edges_ns[index + 1]))
-            # All rows before the first of these had ended as the pause began, and those after them were not yet due.
-            nearby_rows = np.arange(latest_end_ns.searchsorted(pause.begin_ns), sent.due_ns.searchsorted(pause.end_ns))
-            waiting_rows = nearby_rows[sent.ended_ns[nearby_rows] >= pause.begin_ns]
-            for busy_rows in self._busy_periods(sent, waiting_rows):
-                waiting = Span(int(sent.due_ns[busy_rows[0]]), int(sent.ended_ns[busy_rows].max()))
+            # The requests before these had ended as the pause began, and those after them were not yet due.
+            nearby_indexes = np.arange(
+                latest_end_ns.searchsorted(pause.begin_ns), sent.due_ns.searchsorted(pause.end_ns)
+            )
+            waiting_indexes = nearby_indexes[sent.ended_ns[nearby_indexes] >= pause.begin_ns]
+            for busy_indexes in self._busy_periods(sent, waiting_indexes):
+                waiting = Span(int(sent.due_ns[busy_indexes[0]]), int(sent.ended_ns[busy_indexes].max()))
                 unanswered = clipped(waiting, pause)
                 if length_ns([unanswered]) < LONG_PAUSE_NS:
                     continue
-                if self._is_beyond_chance(unanswered, sent.sizes[busy_rows].sum(), least_requests=2 * LEAST_REQUESTS):
+                if self._is_beyond_chance(
+                    unanswered, sent.sizes[busy_indexes].sum(), least_requests=2 * LEAST_REQUESTS
+                ):
                     yield unanswered
 
     def _outage_in(self, pause: int, first_due_ns: int, within: Span, usual_wait_ns: int) -> TotalOutage | None:
@@ -142,21 +146,23 @@ class Arrivals:
         """
         last_answer_ns, next_answer_ns = self._answers_around_ns(pause)
         since_ns = min(last_answer_ns - usual_wait_ns - SLACK_NS, first_due_ns)
-        waiting_rows = self._rows_waiting_after(last_answer_ns, clipped(Span(since_ns, next_answer_ns), within))
-        if not len(waiting_rows):
+        waiting_indexes = self._waiting_after(last_answer_ns, clipped(Span(since_ns, next_answer_ns), within))
+        if not len(waiting_indexes):
             return None
-        busy_rows = self._busy_period_at(first_due_ns, waiting_rows)
+        busy_indexes = self._busy_period_at(first_due_ns, waiting_indexes)
 
-        begin_ns = int(self._rows.due_ns[busy_rows[0]])
+        begin_ns = int(self._requests.due_ns[busy_indexes[0]])
         least_length_ns = LEAST_REQUESTS * self._mean_interval_ns
         # If the workload stops sending, the outage ends soon after its last request, however late the next answer is.
-        idle_from_ns = int(self._rows.ended_ns[busy_rows].max() + least_length_ns)
+        idle_from_ns = int(self._requests.ended_ns[busy_indexes].max() + least_length_ns)
         end_ns = min(next_answer_ns, within.end_ns, idle_from_ns)
         unanswered = Span(max(begin_ns, last_answer_ns + self._step_ns), end_ns)
 
         if length_ns([unanswered]) < max(SLACK_NS, least_length_ns):
             return None
-        if not self._is_beyond_chance(unanswered, self._rows.sizes[busy_rows].sum(), least_requests=LEAST_REQUESTS):
+        if not self._is_beyond_chance(
+            unanswered, self._requests.sizes[busy_indexes].sum(), least_requests=LEAST_REQUESTS
+        ):
             return None
         return TotalOutage(self._users, unanswered, due=Span(begin_ns, end_ns))
 
@@ -164,37 +170,37 @@ class Arrivals:
         """When the last answer before a pause arrived, and the first after it."""
         return int(self._arrivals_ns[pause - 1]), int(self._arrivals_ns[pause])
 
-    def _rows_waiting_after(self, last_answer_ns: int, due: Span) -> Indexes:
-        """The rows that were due in a span and had not ended by the last answer before a pause.
+    def _waiting_after(self, last_answer_ns: int, due: Span) -> Indexes:
+        """The requests that were due in a span and had not ended by the last answer before a pause.
 
         If a harmed request had ended by then, the requests up to it belong to that earlier harm, and are left out.
         """
-        rows = self._rows.of(self._users, due)
-        due_ns = self._rows.due_ns[rows]
-        has_ended = self._rows.ended_ns[rows] <= last_answer_ns
-        is_harmed = self._harmed_counts[rows] > 0
+        indexes = self._requests.of(self._users, due)
+        due_ns = self._requests.due_ns[indexes]
+        has_ended = self._requests.ended_ns[indexes] <= last_answer_ns
+        is_harmed = self._harmed_counts[indexes] > 0
         earlier_harm_ns = due_ns[has_ended & is_harmed].max(initial=-1)
-        waiting_rows: Indexes = rows[~has_ended & (due_ns > earlier_harm_ns)]
-        return waiting_rows
+        waiting_indexes: Indexes = indexes[~has_ended & (due_ns > earlier_harm_ns)]
+        return waiting_indexes
 
-    def _busy_period_at(self, at_ns: int, rows: Indexes) -> Indexes:
-        """The rows of the first busy period that reaches some time, or else of the last one."""
-        periods = self._busy_periods(self._rows, rows)
-        for busy_rows in periods:
-            if self._rows.due_ns[busy_rows[-1]] >= at_ns:
-                return busy_rows
+    def _busy_period_at(self, at_ns: int, indexes: Indexes) -> Indexes:
+        """The requests of the first busy period that reaches some time, or else of the last one."""
+        periods = self._busy_periods(self._requests, indexes)
+        for busy_indexes in periods:
+            if self._requests.due_ns[busy_indexes[-1]] >= at_ns:
+                return busy_indexes
         return periods[-1]
 
-    def _busy_periods(self, requests: RequestRows, rows: Indexes) -> list[Indexes]:
-        """Splits some rows wherever the workload itself paused, which shows as a long time with no request waiting."""
-        if not len(rows):
+    def _busy_periods(self, requests: RequestColumns, indexes: Indexes) -> list[Indexes]:
+        """Splits some requests wherever the workload itself paused, which shows as a long time with none waiting."""
+        if not len(indexes):
             return []
         if self._is_closed_loop:
-            return [rows]
-        latest_end_ns = np.maximum.accumulate(requests.ended_ns[rows])
-        idle_ns = requests.due_ns[rows][1:] - latest_end_ns[:-1]
+            return [indexes]
+        latest_end_ns = np.maximum.accumulate(requests.ended_ns[indexes])
+        idle_ns = requests.due_ns[indexes][1:] - latest_end_ns[:-1]
         is_long_idle = idle_ns > max(LONG_PAUSE_NS, IDLE_INTERVALS * self._mean_interval_ns)
-        return np.split(rows, 1 + np.flatnonzero(is_long_idle))
+        return np.split(indexes, 1 + np.flatnonzero(is_long_idle))
 
     def _is_beyond_chance(self, unanswered: Span, waiting_requests: int, *, least_requests: float) -> bool:
         """Whether a time without answers shows an outage. In an open loop, enough requests must have waited in it."""
@@ -218,19 +224,19 @@ class Arrivals:
         return True
 
 
-def are_failures_by_chance(run: Evidence, users: UserSet, unanswered: Indexes, *, among: Indexes) -> bool:
-    """Whether some of a workload's users may have had so many failures in a row by chance.
+def are_failures_by_chance(evidence: Evidence, users: UserSet, unanswered: Indexes, *, among: Indexes) -> bool:
+    """Whether some of a workload's users may have had so many consecutive failures by chance.
 
     Users who send rarely often go a second without an answer if half of all requests fail. That is no outage of theirs.
 
     Args:
-        unanswered: their rows of requests in a time without answers.
-        among: the other rows of the harm around that time, whose share of failures counts.
+        unanswered: their requests in a time without answers.
+        among: the other requests of the harm around that time, whose share of failures counts.
     """
-    if run.facts.is_closed(users) or users == run.facts.workload_of(users):
+    if evidence.facts.is_closed(users) or users == evidence.facts.workload_of(users):
         return False
-    answers = HarmTally(run.rows.answered[among].sum(), run.rows.sizes[among].sum())
-    return is_gap_by_chance(answers, int(run.rows.sizes[unanswered].sum()))
+    answers = HarmTally(evidence.requests.answered[among].sum(), evidence.requests.sizes[among].sum())
+    return is_gap_by_chance(answers, int(evidence.requests.sizes[unanswered].sum()))
 
 
 # `Arrivals.outage_of_most` or `Arrivals.longest_outage`.
@@ -243,13 +249,13 @@ class OutageSearch:
     It considers only the *remainder*: the requests and the times that no harm has taken yet.
     """
 
-    def __init__(self, run: Evidence, baseline: Baseline, remainder: Remainder) -> None:
-        self._run = run
-        self._facts = run.facts
-        self._rows = run.rows
+    def __init__(self, evidence: Evidence, baseline: Baseline, remainder: Remainder) -> None:
+        self._evidence = evidence
+        self._facts = evidence.facts
+        self._requests = evidence.requests
         self._baseline = baseline
         self._remainder = remainder
-        self._arrivals_of = cache(partial(Arrivals, run, remainder.marked.harmed))
+        self._arrivals_of = cache(partial(Arrivals, evidence, remainder.marked.harmed))
 
     def of_most(self, users: UserSet, span: Span) -> TotalOutage | None:
         """The outage in which most of the harmed requests waited."""
@@ -260,9 +266,9 @@ class OutageSearch:
         outage = self._widest_outage(Arrivals.longest_outage, users, span)
         if outage is None:
             return None
-        unanswered = self._rows.of(outage.users, outage.due)
-        others = np.setdiff1d(self._rows.of(users, span), unanswered)
-        return None if are_failures_by_chance(self._run, outage.users, unanswered, among=others) else outage
+        unanswered = self._requests.of(outage.users, outage.due)
+        others = np.setdiff1d(self._requests.of(users, span), unanswered)
+        return None if are_failures_by_chance(self._evidence, outage.users, unanswered, among=others) else outage
 
     def longer_of_some(self, users: UserSet, span: Span) -> TotalOutage | None:
         """An outage of only some of these users that lasts beyond the harm of them all, which would cut it short."""
@@ -275,7 +281,7 @@ class OutageSearch:
                 return None
             harmed_beyond = 0.0
             for beyond in without(outage.due, [shared_time]):
-                harmed_beyond += self._remainder.marked.tally(self._rows.of(subset, beyond)).harmed
+                harmed_beyond += self._remainder.marked.tally(self._requests.of(subset, beyond)).harmed
             return outage if harmed_beyond >= LEAST_REQUESTS else None
 
         outages = []
@@ -293,17 +299,17 @@ class OutageSearch:
 
         In one outage, the requests of some users may fail while those of others only wait.
         """
-        harmed_rows = self._remainder.harmed(users, span)
+        harmed_indexes = self._remainder.harmed(users, span)
         # A refusal or a stale read is an answer, so only failed and slow requests can show an outage.
-        if self._remainder.criterion.slot not in ("failed", "slow") or not len(harmed_rows):
+        if self._remainder.criterion.slot not in ("failed", "slow") or not len(harmed_indexes):
             return None
-        usual_wait_ns = self._baseline.usual_wait_ns(self._rows.users[harmed_rows])
+        usual_wait_ns = self._baseline.usual_wait_ns(self._requests.users[harmed_indexes])
 
         def outage_of(unanswered_users: UserSet) -> TotalOutage | None:
-            within = self._free_time(unanswered_users, span, from_ns=self._rows.due_ns[harmed_rows[0]])
+            within = self._free_time(unanswered_users, span, from_ns=self._requests.due_ns[harmed_indexes[0]])
             if within is None:
                 return None
-            outage = find_outage(self._arrivals_of(unanswered_users), harmed_rows, within, usual_wait_ns)
+            outage = find_outage(self._arrivals_of(unanswered_users), harmed_indexes, within, usual_wait_ns)
             if outage is None:
                 return None
             harmed_in_outage = self._remainder.harmed(users, clipped(outage.due, span))
@@ -329,4 +335,4 @@ class OutageSearch:
         return None
 
     def _request_count(self, users: UserSet, due: Span) -> int:
-        return int(self._rows.sizes[self._rows.of(users, due)].sum())
+        return int(self._requests.sizes[self._requests.of(users, due)].sum())

@@ -16,7 +16,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.evidence.classes import is_during
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestRows
+from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow
@@ -96,9 +96,9 @@ def _marks(run_cell: RunCell, times: _Times, length_ns: int, steps: int) -> tupl
     return marks[:heal_index] + HEAL + marks[heal_index:], meanings
 
 
-def _drawn_requests(evidence: Evidence, run_cell: RunCell, times: _Times) -> RequestRows:
+def _drawn_requests(evidence: Evidence, run_cell: RunCell, times: _Times) -> RequestColumns:
     """The requests that a cell's strip draws, which are those that no other row explains."""
-    rows = evidence.rows
+    rows = evidence.requests
     begin_ns = times.begin_ns
     row_end_ns = begin_ns + times.row_ns
     if row_end_ns < evidence.facts.span.end_ns:
@@ -115,7 +115,7 @@ def _drawn_requests(evidence: Evidence, run_cell: RunCell, times: _Times) -> Req
     return rows._replace(due_ns=due_ns).where(due_ns.argsort(kind="stable"))
 
 
-def _is_of_other_rows(rows: RequestRows, run_cell: RunCell) -> Mask:
+def _is_of_other_rows(rows: RequestColumns, run_cell: RunCell) -> Mask:
     """The requests during harms that a cell does not mention, as between the repetitions of its step."""
     during_others, during_mentioned = np.zeros((2, len(rows.sizes)), bool)
     for harm in run_cell.impact.harms:
