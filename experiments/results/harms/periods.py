@@ -12,7 +12,8 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.attribution.ongoing import ongoing_harms
-from splitbrain.experiments.results.harms.attribution.rules import pauses_with_rows, with_rows
+from splitbrain.experiments.results.harms.attribution.pauses import pauses_with_rows
+from splitbrain.experiments.results.harms.attribution.rules import with_rows
 from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, UserSet
 from splitbrain.experiments.results.harms.measure.harm import HarmMeasure
 from splitbrain.experiments.results.harms.measure.sums import sums_of

@@ -1,6 +1,7 @@
 """Measures how badly users fared before a step, so that only what is worse counts against it."""
 
 from collections.abc import Sequence
+from functools import cache
 from math import sqrt
 
 import numpy as np
@@ -28,13 +29,35 @@ ENOUGH = 10  # so many harmed requests show the level of a harm
 LEAST_NS = 2_000_000_000  # with fewer, the level is measured over at least this time
 
 
+class Levels:
+    """Measures the earlier levels of one run's harms, and keeps what they all need."""
+
+    def __init__(self, evidence: Evidence) -> None:
+        self._evidence = evidence
+        self._throughput = Throughput(evidence)
+        self._marked = cache(lambda criterion: criterion.mark(evidence))
+
+    def before(self, fragment: Fragment, earlier: Sequence[Fragment]) -> "EarlierLevel":
+        marked = self._marked(fragment.criterion)
+        return EarlierLevel(self._evidence, fragment, earlier, marked=marked, throughput=self._throughput)
+
+
 class EarlierLevel:
     """The level of harm that a fragment's users had under some earlier fragments.
 
     `marked` has the run's requests that meet the criterion of `fragment`.
     """
 
-    def __init__(self, evidence: Evidence, marked: Marked, fragment: Fragment, earlier: Sequence[Fragment]) -> None:
+    def __init__(
+        self,
+        evidence: Evidence,
+        fragment: Fragment,
+        earlier: Sequence[Fragment],
+        *,
+        marked: Marked,
+        throughput: Throughput,
+    ) -> None:
+        self._throughput = throughput
         self._requests = evidence.requests
         self._marked = marked
         self._fragment = fragment
@@ -51,13 +74,13 @@ class EarlierLevel:
         unharmed = sum(self._marked.tally(self._requests.of(self._fragment.users, gap)).judged for gap in gaps)
         return not is_gap_by_chance(self._marked.tally(self._indexes_before), int(unharmed))
 
-    def worse_times(self, throughput: Throughput) -> list[Span]:
+    def worse_times(self) -> list[Span]:
         """When the fragment harms clearly more requests, makes them clearly slower, or leaves clearly fewer answers."""
         times = self._times_with_more(self._marked)
         if self._fragment.slot == "slow":
             times += self._times_with_more(self._slower())
         if self._is_closed_loop and self._fragment.slot != "stale":
-            times += self._times_with_fewer_answers(throughput)
+            times += self._times_with_fewer_answers()
         # Any harm has brief peaks. Only one that follows the step says something about it.
         first_second_ns = self._fragment.span.begin_ns + GAP_NS
         return [span for span in union(times) if length_ns([span]) >= GAP_NS or span.begin_ns < first_second_ns]
@@ -82,22 +105,22 @@ class EarlierLevel:
         limit_ns = WORSE * np.percentile(waits_ns[slow_before], UPPER_QUARTILE)
         return Marked(np.where(waits_ns > limit_ns, slow, 0), self._marked.judged)
 
-    def _times_with_fewer_answers(self, throughput: Throughput) -> list[Span]:
+    def _times_with_fewer_answers(self) -> list[Span]:
         """When a closed loop's throughput is clearly lower than before."""
         users = self._fragment.users
-        before_ops_s = throughput.ops_s(users, [self._time_before])
+        before_ops_s = self._throughput.ops_s(users, [self._time_before])
         before_s = length_ns([self._time_before]) / 1e9
         if not before_ops_s:
             return []
 
         def is_lower(span: Span) -> bool:
-            return WORSE * throughput.ops_s(users, [span]) < before_ops_s
+            return WORSE * self._throughput.ops_s(users, [span]) < before_ops_s
 
         def is_beyond_chance(span: Span) -> bool:
             """By a test of two Poisson rates: at one rate, each answer is in either time by that time's length."""
             span_s = length_ns([span]) / 1e9
             answers_before = before_ops_s * before_s
-            all_answers = answers_before + throughput.ops_s(users, [span]) * span_s
+            all_answers = answers_before + self._throughput.ops_s(users, [span]) * span_s
             share_before = before_s / (before_s + span_s)
             deviation = sqrt(all_answers * share_before * (1 - share_before))
             return answers_before - share_before * all_answers >= DEVIATIONS * deviation
