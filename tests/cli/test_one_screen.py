@@ -16,8 +16,8 @@ from splitbrain.experiments.cli.run import answer
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, RequestColumns
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.results import overview

@@ -7,8 +7,8 @@ import numpy as np
 from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.evidence.classes import classify
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.evidence.file import read_evidence
-from splitbrain.experiments.results.harms.evidence.gather import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.search.machine_lag import without_lag
 from splitbrain.experiments.results.store import StoredRun, StoreError

@@ -17,11 +17,10 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import percentiles
+from splitbrain.experiments.results.harms.baseline import Baseline, baseline_of, first_answer_ns
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, Mask
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Mask
 from splitbrain.experiments.results.harms.measure.severity import is_about_as_many, worst_first
-from splitbrain.experiments.results.harms.search.baseline import Baseline, baseline_of, first_answer_ns
-from splitbrain.experiments.results.harms.search.throughput import Throughput
 from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, HarmSums, Impact, StepRow
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -48,7 +47,7 @@ def calm_of(evidence: Evidence) -> Calm:
 
 
 def impact_of(evidence: Evidence, calm: Calm | None = None) -> Impact:
-    """The harms of a run, except its failed checks, which `checks.py` adds."""
+    """The harms of a run, except its failed checks and its doubles, which `checks_and_doubles.py` adds."""
     evidence = _without_start_outages(evidence)
     baseline = baseline_of(evidence, calm.evidence if calm else None)
     impact = _harms_of_requests(evidence, baseline, calm)
@@ -199,6 +198,8 @@ def _median_waits_ms(usual: Evidence) -> Iterator[tuple[UserGroup, float]]:
 
 def _throughputs_ops_s(usual: Evidence) -> dict[str, float]:
     """The throughput of each closed loop, by the name of its workload."""
+    from splitbrain.experiments.results.harms.search.throughput import Throughput  # lazy: few runs have a closed loop
+
     throughput = Throughput(usual)
     by_workload = {}
     for users in usual.facts.workloads():

@@ -14,12 +14,12 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.attribution.ongoing import ongoing_harms
 from splitbrain.experiments.results.harms.attribution.pauses import pauses_with_rows
 from splitbrain.experiments.results.harms.attribution.rules import with_rows
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, UserSet
+from splitbrain.experiments.results.harms.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Mask, UserSet
 from splitbrain.experiments.results.harms.measure.harm import HarmMeasure
 from splitbrain.experiments.results.harms.measure.sums import sums_of
 from splitbrain.experiments.results.harms.measure.unknown import unknown_harms
 from splitbrain.experiments.results.harms.search import criteria
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.hung_clients import lost_throughput
 from splitbrain.experiments.results.harms.search.joining import joined

@@ -17,15 +17,14 @@ from msgspec.structs import replace
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
 from splitbrain.experiments.define.scenario import is_under_chaos
-from splitbrain.experiments.results.harms.measure.checks import with_checks
-from splitbrain.experiments.results.harms.measure.doubles import with_doubles
+from splitbrain.experiments.results.harms.measure.checks_and_doubles import with_checks, with_doubles
 from splitbrain.experiments.results.store import StoredRun, StoreError, Summary, open_run
 from splitbrain.experiments.results.store.harms import Impact
 
 if TYPE_CHECKING:  # the search imports numpy, which showing a summary does not need
     from splitbrain.experiments.measure.checkers.verdict import Verdict
     from splitbrain.experiments.measure.recording import Recording
-    from splitbrain.experiments.results.harms.evidence.gather import Evidence
+    from splitbrain.experiments.results.harms.evidence.evidence import Evidence
     from splitbrain.experiments.results.harms.impact import Calm
 
 

@@ -7,7 +7,7 @@ import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.classes import Classes
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence
 from splitbrain.experiments.results.harms.impact import impact_of
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.table.series import series_in

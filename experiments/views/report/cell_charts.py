@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.impact import impact_of
 from splitbrain.experiments.results.harms.runs import stored_evidence, with_harms
 from splitbrain.experiments.results.harms.table.series import series_in

@@ -14,7 +14,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, RequestColumns
 from splitbrain.experiments.results.harms.impact import calm_of, impact_of
 from splitbrain.experiments.results.harms.runs import Run, with_harms
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault

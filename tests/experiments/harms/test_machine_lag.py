@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
-from splitbrain.experiments.results.harms.evidence.gather import RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import RequestColumns
 from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault

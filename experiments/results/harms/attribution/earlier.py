@@ -5,7 +5,7 @@ from collections import defaultdict, deque
 import numpy as np
 
 from splitbrain.experiments.results.harms.attribution.levels import ENOUGH
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, UserSet
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 
 RECENT = 40  # only so many of the latest fragments of each row are kept

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 
 AT_ONCE_NS = 500_000_000  # a harm that begins so soon after a change is no coincidence

@@ -7,7 +7,7 @@ from math import sqrt
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.search.criteria import Marked
 from splitbrain.experiments.results.harms.search.fragment import Fragment

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union
 from splitbrain.experiments.results.harms.evidence.turns import RowTurns, Turn
 from splitbrain.experiments.results.harms.measure.sums import AS_LONG

@@ -6,7 +6,7 @@ import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.attribution.felt_times import with_felt_time_corrected
-from splitbrain.experiments.results.harms.evidence.gather import Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 

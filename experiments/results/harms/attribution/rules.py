@@ -27,7 +27,7 @@ from splitbrain.experiments.results.harms.attribution.felt_times import (
 )
 from splitbrain.experiments.results.harms.attribution.levels import Levels
 from splitbrain.experiments.results.harms.attribution.pauses import repeats_earlier_pauses
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, without
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.stretches import GAP_NS

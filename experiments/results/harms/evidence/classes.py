@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Mask, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.store.harms import Harm
 
 

@@ -8,12 +8,12 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import percentiles
+from splitbrain.experiments.results.harms.baseline import Baseline
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import REFUSED, SLACK_NS, Evidence, Indexes, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import REFUSED, SLACK_NS, Evidence, Indexes, RequestColumns
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union, without
 from splitbrain.experiments.results.harms.measure.main_cause import main_cause, requests_with
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.criteria import Criterion, Marked, slow_from_ns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.shortfalls import Shortfalls

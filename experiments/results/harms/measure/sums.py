@@ -11,7 +11,7 @@ import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Facts, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.measure.harm import HarmMeasure
 from splitbrain.experiments.results.harms.search.criteria import Criterion, Marked

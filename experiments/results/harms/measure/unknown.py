@@ -4,9 +4,9 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence, Facts, UserSet
+from splitbrain.experiments.results.harms.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Facts, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.store.harms import DELIVERY, Harm
 
 LEAST_NS = 500_000_000  # a shorter outage or fault may well harm nobody

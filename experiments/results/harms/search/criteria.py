@@ -10,9 +10,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.baseline import Baseline
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Indexes, Mask, UserSet
-from splitbrain.experiments.results.harms.search.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Indexes, Mask, UserSet
 from splitbrain.experiments.results.harms.search.shortfalls import CLEARLY_LESS
 from splitbrain.experiments.results.harms.search.stretches import HarmTally
 from splitbrain.experiments.results.harms.search.throughput import Throughput

@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Indexes, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Indexes, UserSet
 from splitbrain.experiments.results.harms.search.criteria import Criterion
 from splitbrain.experiments.results.store.harms import NO_ROW, Slot
 

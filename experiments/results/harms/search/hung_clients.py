@@ -5,9 +5,9 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence
+from splitbrain.experiments.results.harms.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.criteria import Criterion, Marked, slow_from_ns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.shortfalls import Shortfalls

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.search.criteria import Marked
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.spared import SPARED, named_users, tallies_of

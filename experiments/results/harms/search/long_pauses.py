@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Evidence, Indexes, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Indexes, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.spared import divided

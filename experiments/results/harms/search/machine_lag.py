@@ -13,9 +13,9 @@ from msgspec.structs import replace
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestColumns
+from splitbrain.experiments.results.harms.baseline import LEAST_REQUESTS, Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
-from splitbrain.experiments.results.harms.search.baseline import LEAST_REQUESTS, Baseline
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.store.harms import Impact, LateTime, SpanMs
 from splitbrain.experiments.results.store.lag import EXPLAINS, IDLE_LAG_MS, LagRange

@@ -6,7 +6,7 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Indexes, Mask, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Indexes, Mask, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import union, without
 from splitbrain.experiments.results.harms.search.criteria import Criterion, Marked
 from splitbrain.experiments.results.harms.search.fragment import Fragment

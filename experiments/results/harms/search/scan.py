@@ -23,9 +23,9 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import SLACK_NS, Column, Evidence, Indexes, Mask, UserSet
+from splitbrain.experiments.results.harms.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Column, Evidence, Indexes, Mask, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.criteria import Criterion
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.remainder import Remainder, Taken

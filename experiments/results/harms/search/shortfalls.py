@@ -6,7 +6,7 @@ from itertools import pairwise
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.search.throughput import Throughput
 from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT

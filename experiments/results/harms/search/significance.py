@@ -7,9 +7,9 @@ harmed than usual. No threshold depends on what comes after a stretch, so a long
 from math import log
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Indexes, RequestColumns, UserSet
+from splitbrain.experiments.results.harms.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Indexes, RequestColumns, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.criteria import STALL_NS, Criterion, Marked
 from splitbrain.experiments.results.harms.search.spared import tallies_of
 from splitbrain.experiments.results.harms.search.stretches import (

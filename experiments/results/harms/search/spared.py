@@ -6,7 +6,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Facts, Indexes, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, Indexes, UserSet
 from splitbrain.experiments.results.harms.search.criteria import Marked
 from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, score_of_more
 

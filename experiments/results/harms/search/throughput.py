@@ -6,7 +6,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Indexes, RequestColumns, UserSet
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Indexes, RequestColumns, UserSet
 
 
 class Throughput:

@@ -14,7 +14,8 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.gather import (
+from splitbrain.experiments.results.harms.baseline import Baseline
+from splitbrain.experiments.results.harms.evidence.evidence import (
     SLACK_NS,
     Column,
     Evidence,
@@ -23,7 +24,6 @@ from splitbrain.experiments.results.harms.evidence.gather import (
     UserSet,
 )
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
-from splitbrain.experiments.results.harms.search.baseline import Baseline
 from splitbrain.experiments.results.harms.search.remainder import Remainder
 from splitbrain.experiments.results.harms.search.spared import subsets_of
 from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, is_gap_by_chance

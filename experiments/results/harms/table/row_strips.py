@@ -16,7 +16,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.evidence.classes import is_during
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, Mask, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow

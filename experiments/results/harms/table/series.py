@@ -7,7 +7,7 @@ import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.classes import Classes, classify
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Facts
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact

@@ -8,7 +8,8 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.medians import TopicHarms
-from splitbrain.experiments.results.harms.evidence.gather import Evidence, evidence_of
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
+from splitbrain.experiments.results.harms.evidence.gather import evidence_of
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.harms import Harm, Outage, OutageKind

@@ -8,7 +8,7 @@ from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import percentiles
-from splitbrain.experiments.results.harms.evidence.gather import Column, Evidence, Facts, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, RequestColumns
 
 LEAST_REQUESTS = 5  # for a usual wait
 
