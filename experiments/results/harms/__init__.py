@@ -3,17 +3,19 @@
 Start with impact.py, and then periods.py, which searches, attributes, joins and measures.
 
 Terms:
+  recording  all that a run has recorded: its events, its history and its faults.
+  evidence   what the search needs of that: the users' *requests*, and *facts* such as faults and outages.
   users      groups of clients. A group is one region, workload and function, such as the writers in `eu`.
   harm       one way in which some users fared worse than without faults: `40% of writes in eu failed for 3 s`.
   slot       the kind of a harm, with refusals apart from other failures: failed, refused, stale, slow, lost and so on.
   baseline   what users get without faults: in the design's *calm run*, which has none, or else before the first.
   criterion  a test of single requests, such as "it failed" or "it took twice its usual time".
+  score      how clearly more requests are harmed than usual: the logarithm of a likelihood ratio.
   fragment   some users and a time in which more of their requests met a criterion than in the baseline.
              The search finds fragments; joined and measured, they become harms.
   outage     a *total outage* is a time in which some users got no answer at all. An `Outage` is a time in which a
              service could not work, as without a leader, whatever its users saw.
   row        a line of the table of harms: a step of the fault schedule, some steps that begin together, or a scenario.
-             `Evidence.rows` is another thing: the *request rows*, each of which is one request or several alike.
   turn       the time that a row of steps covers, from its step until the next.
   cell       what the table says of one design (a column) in one row, over all its seeds.
 
@@ -21,6 +23,7 @@ Finding harms. Each line imports only those above it.
   causes/       what the cluster lacked at each time, and why each request waited or failed
   losses/       the writes that were lost
   evidence/     all that the later stages need of a run's recording
+  baseline.py   the usual requests and waits
   search/       finds fragments among the requests, and joins them
   measure/      makes a harm of a fragment: its share, length and cause
   attribution/  gives each fragment its row

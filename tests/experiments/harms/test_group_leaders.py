@@ -26,7 +26,7 @@ def test_following_each_change_gives_the_leaders_that_one_look_at_all_groups_giv
         fresh = Leaders(recording, part, changes)
         for earlier in changes[:count]:
             fresh.take(earlier)
-        _, leaders = following.under(Condition())
-        assert leaders == fresh.under(Condition())[1]
+        leaders = following.under(Condition()).answering
+        assert leaders == fresh.under(Condition()).answering
         counts.append(len(leaders))
     assert 0 < counts[-1] < max(counts)

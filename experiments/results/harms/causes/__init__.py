@@ -1,7 +1,16 @@
 """What the cluster lacked at each time of a run, and why each request waited or failed.
 
-conditions.py      which nodes were down or cut off (links.py: silent and lossy links; starts.py: starting servers)
-states.py          what a service lacked at each time (leaders.py: a leader; replicas.py: enough replicas)
-outages.py         when a service could not work (calls.py: which services a workload needs)
-request_causes.py  why each request waited or failed (silences.py, saturation.py, lost_messages.py)
+calls.py            which services a workload needs
+conditions.py       which nodes were down, starting, stalled or cut off
+  links.py          silent and lossy links
+  starts.py         servers that were still starting
+states.py           what a service lacked at each time
+  leaders.py        a leader
+  quorums.py        enough servers that reach each other, if it has no leader
+  replicas.py       enough replicas of each key, on a ring
+outages.py          when a service could not work
+request_causes.py   why each request waited or failed
+  silences.py       a server was silent, while another could have answered
+  saturation.py     servers were too busy
+  lost_messages.py  links lost its messages
 """

@@ -1,19 +1,21 @@
 """Which nodes were down, starting, stalled or cut off from each other, at each time of a run."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Set
 from itertools import groupby
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.events import ProcessExited, ProcessRestarted
 from splitbrain.actors.settings import SECOND
+from splitbrain.actors.state.consistency import Level
 from splitbrain.chaos.schedule import every_step, fault_of
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.store.harms import OutageKind
 
 Nodes: TypeAlias = frozenset[NodeId]
 Cut: TypeAlias = tuple[Nodes, Nodes]  # no node of the one gets an answer from a node of the other
@@ -67,12 +69,29 @@ class Condition(NamedTuple):
         return self.silent >= other.silent and self.cuts >= other.cuts
 
 
-def conditions(plan: Plan, recording: Recording) -> list[tuple[int, Condition]]:
-    """Each condition with the time from which it held, in order. The first begins at 0."""
+class Ability(NamedTuple):
+    """What a service can do under one condition."""
+
+    lacks: Set[OutageKind] = frozenset()
+    answering: Nodes | None = None  # the servers that can answer, such as the leader; None: the record does not show
+    short_keys: Set[tuple[int, Level]] = frozenset()  # if only some keys lack replicas: their partitions and levels
+    stalled_leaders: Nodes = frozenset()  # if it lacks a leader only because their disks finish no write
+
+
+class _Change(NamedTuple):
+    """The beginning or the end of something that keeps nodes from answering."""
+
+    at_ns: int
+    subject: NodeId | Condition  # a node that is down, or a condition that a fault sets
+    begins: bool
+
+
+def conditions(plan: Plan, recording: Recording) -> dict[int, Condition]:
+    """Each condition by the time in ns from which it held, in order. The first begins at 0."""
     by_time = {0: Condition()}
     down: set[NodeId] = set()
     active: list[Condition] = []
-    for at_ns, simultaneous in groupby(_changes(plan, recording), key=itemgetter(0)):
+    for at_ns, simultaneous in groupby(_changes(plan, recording), key=attrgetter("at_ns")):
         for _, subject, begins in simultaneous:
             if isinstance(subject, Condition):
                 if begins:
@@ -88,18 +107,17 @@ def conditions(plan: Plan, recording: Recording) -> list[tuple[int, Condition]]:
         starting = frozenset(node for condition in active for node in condition.starting)
         by_time[max(0, at_ns)] = Condition(frozenset(down), stalled, cuts, starting)
     # Of equal conditions that follow each other, only the first is kept.
-    return [next(equal) for _, equal in groupby(by_time.items(), key=itemgetter(1))]
+    return dict(next(equal) for _, equal in groupby(by_time.items(), key=itemgetter(1)))
 
 
-def _changes(plan: Plan, recording: Recording) -> list[tuple[int, NodeId | Condition, bool]]:
-    """In order: a time in ns, a node that is down or a condition that a fault sets, and whether that begins or ends."""
-    changes: list[tuple[int, NodeId | Condition, bool]] = [
-        (observed.time_ns, observed.node, isinstance(observed.event, _DOWN))
-        for observed in of_kinds(recording.events, *_DOWN, *_UP)
-    ]
+def _changes(plan: Plan, recording: Recording) -> list[_Change]:
+    """All changes in order of time."""
+    changes = []
+    for observed in of_kinds(recording.events, *_DOWN, *_UP):
+        changes.append(_Change(observed.time_ns, observed.node, begins=isinstance(observed.event, _DOWN)))
     for span, condition in _of_faults(plan, recording):
-        changes += [(span.begin_ns, condition, True), (span.end_ns, condition, False)]
-    return sorted(changes, key=itemgetter(0))
+        changes += [_Change(span.begin_ns, condition, begins=True), _Change(span.end_ns, condition, begins=False)]
+    return sorted(changes, key=attrgetter("at_ns"))
 
 
 def _of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Span, Condition]]:

@@ -15,7 +15,7 @@ from splitbrain.experiments.define.plan.plan import ServicePlan
 from splitbrain.experiments.measure.metrics.leaderless import Roles, first_members
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.leadership import ALL
-from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
+from splitbrain.experiments.results.harms.causes.conditions import Ability, Condition, Nodes
 from splitbrain.experiments.results.store.harms import OutageKind
 
 _KINDS = (RoleChanged, MembersChanged, RangeChanged, NodeStopped)
@@ -63,7 +63,7 @@ class Leaders:
         if known is None or RoleInGroup not in known.system_events:
             self._replicas[ALL].update(servers)  # a standby may never emit a role
         self._ranges: dict[int, RangeChanged] = {}
-        self._leaders: dict[int, set[NodeId]] = {}
+        self._leaders: dict[int, set[NodeId]] = {}  # of each group that has ever had one
         self._led: Counter[NodeId] = Counter()  # how many groups each server leads
         self._lacks: dict[int, OutageKind] = {}
         self._changed: set[int] = set()  # the groups that have had a change since the last call of `under`
@@ -88,8 +88,8 @@ class Leaders:
                 for by_group in (self._roles, self._leaders, self._lacks):
                     by_group.pop(other, None)
 
-    def under(self, condition: Condition) -> tuple[set[OutageKind], Nodes]:
-        """What any group lacks under a condition, after the changes so far, and the leaders of all groups."""
+    def under(self, condition: Condition) -> Ability:
+        """What any group lacks under a condition, after the changes so far. The leaders of all groups answer."""
         outdated = self._changed & self._roles.keys() if condition == self._condition else self._roles
         for group in outdated:
             self._update(group, condition)
@@ -97,8 +97,8 @@ class Leaders:
         self._condition = condition
         all_leaders = frozenset(node for node, groups in self._led.items() if groups > 0)
         if not self._leaders:  # no group has had a leader yet
-            return {"no_leader"}, all_leaders
-        return set(self._lacks.values()), all_leaders
+            return Ability(lacks={"no_leader"}, answering=all_leaders)
+        return Ability(set(self._lacks.values()), all_leaders, stalled_leaders=self._stalled_leaders(condition))
 
     def _update(self, group: int, condition: Condition) -> None:
         """Finds a group's leaders and what it lacks."""
@@ -114,20 +114,18 @@ class Leaders:
         elif all(len(condition.reached_by(leader, self._replicas[group])) < self._needed for leader in leaders):
             self._lacks[group] = "too_few_replicas"
 
-    def stalled(self) -> Nodes:
-        """The leaders that only their stalled disks keep from working, as of the last call of `under`.
-
-        Empty if any group lacks a leader for another reason.
-        """
-        condition = self._condition
+    def _stalled_leaders(self, condition: Condition) -> Nodes:
+        """The leaders that only their stalled disks keep from working; none if a group lacks one for another reason."""
         if not condition.stalled:
             return frozenset()
-        by_group = [
-            self._roles[group].leaders(condition.down, condition.are_apart) & condition.stalled
-            for group, lack in self._lacks.items()
-            if lack == "no_leader"
-        ]
-        return frozenset().union(*by_group) if all(by_group) else frozenset()
+        stalled: set[NodeId] = set()
+        for group, lack in self._lacks.items():
+            if lack == "no_leader":
+                of_group = self._roles[group].leaders(condition.down, condition.are_apart) & condition.stalled
+                if not of_group:
+                    return frozenset()
+                stalled |= of_group
+        return frozenset(stalled)
 
 
 def _needed_replicas(part: ServicePlan) -> int:

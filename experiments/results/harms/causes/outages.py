@@ -6,7 +6,7 @@ Requests serve only as a cross-check: a time in which clients did get their answ
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
-from typing import get_args
+from typing import NamedTuple, get_args
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.define.plan import Plan
@@ -16,13 +16,25 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.span import Span, measured
 from splitbrain.experiments.measure.users.requests import OK, Requests, merged
 from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services
-from splitbrain.experiments.results.harms.causes.conditions import Nodes
+from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
 from splitbrain.experiments.results.store.harms import Outage, OutageKind
 
 SHORT_FAULT_NS = 2 * SECOND  # a failover includes the wait for servers that are back this soon
 RECOVERY_NS = SECOND // 10  # a shorter recovery ends no outage, as when a leader resumes and is deposed at once
 HANDOVER_NS = SECOND // 2  # enough for a vote between continents
+
+
+class _Lack(NamedTuple):
+    """A time in which a service lacked something, with its states."""
+
+    before: ServiceState | None  # None if the run begins with the lack
+    during: Sequence[ServiceState]  # with any brief recoveries
+    after: ServiceState | None  # None if the run ends with it
+
+    @property
+    def span(self) -> Span:
+        return Span(self.during[0].span.begin_ns, self.during[-1].span.end_ns)
 
 
 def outages_of(plan: Plan, recording: Recording) -> tuple[Outage, ...]:
@@ -37,30 +49,26 @@ def outages_of(plan: Plan, recording: Recording) -> tuple[Outage, ...]:
 def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -> Iterator[Outage]:
     """A service's outages of one kind."""
     states_by_service = states_of(plan, recording)
-    states = states_by_service[service]
     measured_span = measured(recording)
-    for first, last in _lacking(states, kind):
-        lacking_span = Span(states[first].span.begin_ns, states[last].span.end_ns)
-        begin_ns = lacking_span.begin_ns if first > 0 else _after_start_ns(states[: last + 1], measured_span)
+    for lack in _lacks(states_by_service[service], kind):
+        begin_ns = lack.span.begin_ns if lack.before else _after_start_ns(lack.during, measured_span)
         begin_ns = max(measured_span.begin_ns, begin_ns)
-        end_ns = min(measured_span.end_ns, lacking_span.end_ns)
-        is_between_leaders = kind == "no_leader" and first > 0 and last + 1 < len(states)
-        with_neighbours = states[first - 1 : last + 2]
-        if begin_ns >= end_ns or (is_between_leaders and _is_handover(with_neighbours)):
+        end_ns = min(measured_span.end_ns, lack.span.end_ns)
+        if begin_ns >= end_ns or (kind == "no_leader" and _is_handover(lack)):
             continue
-        begin_ns = _confirmed_begin_ns(plan, recording, service, states[first], Span(begin_ns, end_ns))
+        begin_ns = _confirmed_begin_ns(plan, recording, service, lack.during[0], Span(begin_ns, end_ns))
         if begin_ns >= end_ns:
             continue
-        is_whole = Span(begin_ns, end_ns) == lacking_span
-        staying_leaders = _staying_leaders(states, first, last) if kind == "no_leader" else ()
+        is_whole = Span(begin_ns, end_ns) == lack.span
+        staying_leaders = _staying_leaders(lack) if kind == "no_leader" else ()
         yield Outage(
             kind=kind,
             length_ms=(end_ns - begin_ns) / 1e6,
             spans_ms=((begin_ns / 1e6, end_ns / 1e6),),
             service=service if len(states_by_service) > 1 else "",
-            is_failover=is_between_leaders and is_whole and _is_failover(with_neighbours),
+            is_failover=kind == "no_leader" and is_whole and _is_failover(lack),
             lasts_to_end=end_ns == measured_span.end_ns,
-            is_of_some_keys=any(state.short_keys for state in states[first : last + 1]),
+            is_of_some_keys=any(state.short_keys for state in lack.during),
             stalled_leaders=tuple(map(recording.topology.name, sorted(staying_leaders))),
         )
 
@@ -78,11 +86,15 @@ def _confirmed_begin_ns(plan: Plan, recording: Recording, service: str, first_st
     return span.begin_ns
 
 
-def _staying_leaders(states: Sequence[ServiceState], first: int, last: int) -> Nodes:
-    """The stalled leaders that kept their role in all states from `first` to `last`, and that nobody then replaced."""
-    during = (state.stalled_leaders for state in states[first : last + 1] if "no_leader" in state.lacks)
-    after = (state.answering or () for state in states[last + 1 : last + 2])
-    return states[first].stalled_leaders.intersection(*during, *after)
+def _staying_leaders(lack: _Lack) -> Nodes:
+    """The stalled leaders that kept their role throughout a time without a leader, and that nobody then replaced."""
+    leaders = lack.during[0].stalled_leaders
+    for state in lack.during:
+        if "no_leader" in state.lacks:
+            leaders &= state.stalled_leaders
+    if lack.after:
+        leaders &= lack.after.answering or frozenset()
+    return leaders
 
 
 def _affected(plan: Plan, recording: Recording, service: str, span: Span, *, with_indirect: bool) -> list[Requests]:
@@ -113,19 +125,20 @@ def _answered_until_ns(requests: Requests, span: Span) -> int:
     return int(requests.ended_ns[is_earlier].max(initial=span.begin_ns))
 
 
-def _lacking(states: Sequence[ServiceState], kind: OutageKind) -> list[tuple[int, int]]:
-    """The indexes of the first and the last state of each time in which a service lacked something."""
-    times: list[tuple[int, int]] = []
+def _lacks(states: Sequence[ServiceState], kind: OutageKind) -> Iterator[_Lack]:
+    """Each time in which a service lacked something."""
+    times: list[slice] = []
     for index, state in enumerate(states):
         if kind not in state.lacks:
             continue
-        if times:
-            first, last = times[-1]
-            if state.span.begin_ns - states[last].span.end_ns < RECOVERY_NS:
-                times[-1] = (first, index)
-                continue
-        times.append((index, index))
-    return times
+        if times and state.span.begin_ns - states[times[-1].stop - 1].span.end_ns < RECOVERY_NS:
+            times[-1] = slice(times[-1].start, index + 1)
+        else:
+            times.append(slice(index, index + 1))
+    for time in times:
+        before = states[time.start - 1] if time.start > 0 else None
+        after = states[time.stop] if time.stop < len(states) else None
+        yield _Lack(before, states[time], after)
 
 
 def _after_start_ns(states: Sequence[ServiceState], span: Span) -> int:
@@ -134,28 +147,28 @@ def _after_start_ns(states: Sequence[ServiceState], span: Span) -> int:
     if end_ns >= span.end_ns:
         return 0
     for state in states:
-        if any(state.condition):
+        if state.condition != Condition():
             return state.span.begin_ns
     return end_ns
 
 
-def _is_handover(states: Sequence[ServiceState]) -> bool:
-    """Whether connected servers changed their leader with one vote, as in a deploy.
+def _is_handover(lack: _Lack) -> bool:
+    """Whether connected servers changed their leader with one vote, as in a deploy."""
+    before, during, after = lack
+    if before is None or after is None:
+        return False
+    is_short = lack.span.end_ns - lack.span.begin_ns < HANDOVER_NS
+    has_new_fault = not before.condition.includes(during[0].condition)
+    return is_short and not has_new_fault and not during[0].condition.cuts
 
-    `states` are those of a time without a leader, with one more before and one after.
-    """
-    before, first = states[:2]
-    is_short = states[-1].span.begin_ns - first.span.begin_ns < HANDOVER_NS
-    has_new_fault = not before.condition.includes(first.condition)
-    return is_short and not has_new_fault and not first.condition.cuts
 
-
-def _is_failover(states: Sequence[ServiceState]) -> bool:
-    """Whether a fault began a time without a leader, and an election ended it. `states` is as for `_is_handover`."""
-    before, first = states[:2]
-    heals_ns = (now.span.begin_ns for then, now in pairwise(states) if not now.condition.includes(then.condition))
-    last, after = states[-2:]
-    begins_with_fault = not before.condition.includes(first.condition)
-    ends_with_heal = not after.condition.includes(last.condition)
-    has_late_heal = max(heals_ns, default=0) > first.span.begin_ns + SHORT_FAULT_NS
+def _is_failover(lack: _Lack) -> bool:
+    """Whether a fault began a time without a leader, and an election ended it."""
+    before, during, after = lack
+    if before is None or after is None:
+        return False
+    begins_with_fault = not before.condition.includes(during[0].condition)
+    ends_with_heal = not after.condition.includes(during[-1].condition)
+    heals_ns = [now.span.begin_ns for then, now in pairwise(during) if not now.condition.includes(then.condition)]
+    has_late_heal = any(heal_ns > lack.span.begin_ns + SHORT_FAULT_NS for heal_ns in heals_ns)
     return begins_with_fault and not ends_with_heal and not has_late_heal

@@ -10,7 +10,6 @@ operation went. Both sorts are offered to a `_BestCauses`, which keeps the best 
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache
-from itertools import chain
 from operator import itemgetter
 
 import numpy as np
@@ -26,7 +25,7 @@ from splitbrain.experiments.results.harms.causes.calls import called_services, n
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.saturation import saturation_of
-from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
+from splitbrain.experiments.results.harms.causes.states import ServiceState, is_ever_impaired, states_of
 from splitbrain.experiments.results.store.harms import DELIVERY, TOO_FEW_REPLICAS, Cause, Outage, OutageKind
 
 # The time for which a cause held counts in full, except for these two.
@@ -142,16 +141,14 @@ def _nodes_on_path(recording: Recording, region: str, services: Iterable[str]) -
 
 def _causes_of_operations(plan: Plan, recording: Recording) -> Iterator[tuple[Operation, int, Cause]]:
     """Each operation whose server was silent or starting, with the ns for which that held, and the cause."""
-    states_by_service = states_of(plan, recording)
-    all_states = chain.from_iterable(states_by_service.values())
-    if not any(any(state.condition) for state in all_states):
-        return  # no node was ever down, stalled, cut off or starting
+    if not is_ever_impaired(plan, recording):
+        return
     from splitbrain.experiments.results.harms.causes.silences import (
         Silences,  # lazy: it takes a fault to silence a server
     )
     from splitbrain.experiments.results.harms.causes.starts import failed_at_starts
 
-    yield from Silences(plan, recording, states_by_service)
+    yield from Silences(plan, recording, states_of(plan, recording))
     for operation, server, held_ns in failed_at_starts(plan, recording):
         yield operation, held_ns, _starting_cause(recording, frozenset({server}))
 

@@ -20,7 +20,7 @@ from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.causes.conditions import Nodes
+from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.states import ServiceState
 from splitbrain.experiments.results.store.harms import Cause
 
@@ -81,7 +81,7 @@ class Silences:
         """From the first time at which a node was down, starting, stalled or cut off, to the last."""
         spans: list[Span] = []
         for states in self._states.values():
-            spans += [state.span for state in states if any(state.condition)]
+            spans += [state.span for state in states if state.condition != Condition()]
         return Span(min(span.begin_ns for span in spans), max(span.end_ns for span in spans))
 
     def _cause(self, main: NodeId, servers: Nodes, timeout_ns: int, has_retry: bool) -> Cause:

@@ -1,24 +1,23 @@
 """What each service lacked at each time of a run, and which of its servers could answer. No client's view enters."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from functools import cache
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import NamedTuple
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.settings import settings_from
-from splitbrain.actors.state.consistency import Level, majority
+from splitbrain.actors.state.consistency import Level
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import system_in_plan
 from splitbrain.experiments.define.plan.plan import ServicePlan
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.recording import derived_from
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes, conditions
+from splitbrain.experiments.results.harms.causes.conditions import Ability, Condition, Nodes, conditions
 from splitbrain.experiments.results.harms.causes.leaders import LeaderChange, Leaders, changes_of
 from splitbrain.experiments.results.store.harms import OutageKind
 
@@ -36,61 +35,88 @@ class ServiceState(NamedTuple):
     stalled_leaders: Nodes = frozenset()  # if it lacks a leader only because their disks finish no write
 
 
-class _Ability(NamedTuple):
-    """What a service can do under one condition. The fields are those of `ServiceState`."""
+class _Period(NamedTuple):
+    """A time in which nothing changes for a service."""
 
-    lacks: Set[OutageKind] = frozenset()
-    answering: Nodes | None = None
-    short_keys: Set[tuple[int, Level]] = frozenset()
+    span: Span
+    condition: Condition
 
 
 def states_of(plan: Plan, recording: Recording) -> dict[str, list[ServiceState]]:
-    """For each service, its states from the start of the run to its end."""
-    known = derived_from(recording.events)
-    if states_of not in known:
-        timeline = dict(conditions(plan, recording))
+    """For each service, its states from the start of the run to its end. They are found once for each recording."""
+    derived = derived_from(recording.events)
+    if states_of not in derived:
+        conditions_by_ns = conditions(plan, recording)
         changes = defaultdict(list)
         for change in changes_of(recording):
             changes[recording.topology.service_of(change.node)].append(change)
-        known[states_of] = {
-            part.name: list(_states(plan, recording, part, timeline, changes[part.name])) for part in plan.parts
+        derived[states_of] = {
+            part.name: _states(plan, recording, part, conditions_by_ns, changes[part.name]) for part in plan.parts
         }
-    states: dict[str, list[ServiceState]] = known[states_of]
+    states: dict[str, list[ServiceState]] = derived[states_of]
     return states
 
 
-def _states(
-    plan: Plan, recording: Recording, part: ServicePlan, timeline: dict[int, Condition], changes: Sequence[LeaderChange]
-) -> Iterator[ServiceState]:
-    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring."""
-    servers = recording.topology.services[part.name]
-    # A run that records only roles does not show the members and merges of Raft groups.
-    is_hidden = InGroup in recording.unrecorded and InGroup in system_in_plan(plan, part.system).events
-    has_roles = not is_hidden and any(isinstance(change.event, RoleChanged) for change in changes)
-    leaders = Leaders(recording, part, changes) if has_roles else None
-    ability_without_leader = _without_leader(plan, recording, part)
-    ring_changed_ns = _first_ring_change_ns(recording, part)
-    changes_by_time = defaultdict(list)
-    if leaders:
-        for change in changes:
-            changes_by_time[max(0, change.time_ns)].append(change)
+def is_ever_impaired(plan: Plan, recording: Recording) -> bool:
+    """Whether any node was ever down, stalled, cut off or starting."""
+    all_states = chain.from_iterable(states_of(plan, recording).values())
+    return any(state.condition != Condition() for state in all_states)
 
-    moments_ns = sorted(at_ns for at_ns in {*timeline, *changes_by_time, ring_changed_ns} if at_ns < recording.end_ns)
+
+def _states(
+    plan: Plan,
+    recording: Recording,
+    part: ServicePlan,
+    conditions_by_ns: Mapping[int, Condition],
+    changes: Sequence[LeaderChange],
+) -> list[ServiceState]:
+    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring."""
+    # A run that records only roles does not show the members and merges of Raft groups.
+    are_groups_hidden = InGroup in recording.unrecorded and InGroup in system_in_plan(plan, part.system).events
+    has_leaders = not are_groups_hidden and any(isinstance(change.event, RoleChanged) for change in changes)
+    ring_changed_ns = _first_ring_change_ns(recording, part)
+    changes_ns = {ring_changed_ns}
+    if has_leaders:
+        changes_ns.update(max(0, change.time_ns) for change in changes)
+    periods = _periods(conditions_by_ns, changes_ns, recording.end_ns)
+
+    abilities: Iterable[Ability]
+    if are_groups_hidden:
+        abilities = [Ability()] * len(periods)
+    elif has_leaders:
+        abilities = _abilities_by_leaders(Leaders(recording, part, changes), changes, periods)
+    else:
+        from splitbrain.experiments.results.harms.causes.quorums import Quorums  # lazy: most services have a leader
+
+        under = cache(Quorums(plan, recording, part).under)  # a flapping link repeats its conditions
+        abilities = [under(condition, has_first_ring=span.begin_ns < ring_changed_ns) for span, condition in periods]
+
+    servers = recording.topology.services[part.name]
+    return [_state(period, ability, servers) for period, ability in zip(periods, abilities, strict=True)]
+
+
+def _periods(conditions_by_ns: Mapping[int, Condition], changes_ns: Iterable[int], end_ns: int) -> list[_Period]:
+    """Divides a run at the beginning of each condition, and at some further times."""
+    begins_ns = sorted(at_ns for at_ns in {*conditions_by_ns, *changes_ns} if at_ns < end_ns)
+    periods = []
     condition = Condition()
-    for begin_ns, end_ns in pairwise([*moments_ns, recording.end_ns]):
-        condition = timeline.get(begin_ns, condition)
-        stalled_leaders: Nodes = frozenset()
-        if leaders:
-            for change in changes_by_time.get(begin_ns, ()):
-                leaders.take(change)
-            ability = _Ability(*leaders.under(condition))
-            stalled_leaders = leaders.stalled()
-        elif is_hidden:
-            ability = _Ability()
-        else:
-            ability = ability_without_leader(condition, begin_ns < ring_changed_ns)
-        lacks, answering = _lacks_and_answering(ability, condition, servers)
-        yield ServiceState(Span(begin_ns, end_ns), condition, lacks, answering, ability.short_keys, stalled_leaders)
+    for span in map(Span._make, pairwise([*begins_ns, end_ns])):
+        condition = conditions_by_ns.get(span.begin_ns, condition)
+        periods.append(_Period(span, condition))
+    return periods
+
+
+def _abilities_by_leaders(
+    leaders: Leaders, changes: Iterable[LeaderChange], periods: Iterable[_Period]
+) -> Iterator[Ability]:
+    """The ability in each period, after the changes with which it begins."""
+    changes_by_ns = defaultdict(list)
+    for change in changes:
+        changes_by_ns[max(0, change.time_ns)].append(change)
+    for span, condition in periods:
+        for change in changes_by_ns[span.begin_ns]:
+            leaders.take(change)
+        yield leaders.under(condition)
 
 
 def _first_ring_change_ns(recording: Recording, part: ServicePlan) -> int:
@@ -109,51 +135,15 @@ def _first_ring_change_ns(recording: Recording, part: ServicePlan) -> int:
     return recording.end_ns
 
 
-def _lacks_and_answering(
-    ability: _Ability, condition: Condition, servers: Iterable[NodeId]
-) -> tuple[tuple[OutageKind, ...], Nodes | None]:
-    """What a service lacks and which servers can answer, given that a server takes no clients while it starts."""
-    lacks = ability.lacks
+def _state(period: _Period, ability: Ability, servers: Iterable[NodeId]) -> ServiceState:
+    """A service's state, given that a server takes no clients while it starts."""
+    span, condition = period
+    lacks, answering = ability.lacks, ability.answering
     if (condition.down | condition.starting).issuperset(servers):
         lacks = {"no_server", *lacks} - {"too_few_replicas"}
     if lacks:
-        return tuple(kind for kind in _GRAVEST_FIRST if kind in lacks), frozenset()
-    if ability.answering is None:
-        return (), None
-    return (), ability.answering - condition.starting
-
-
-def _without_leader(plan: Plan, recording: Recording, part: ServicePlan) -> Callable[[Condition, bool], _Ability]:
-    """For a service without a leader: its ability, given a condition and whether it still has its first ring."""
-    servers = recording.topology.services[part.name]
-    known = recording.known_of.get(part.name)
-    kind = system_in_plan(plan, part.system)
-    needed = 0  # servers that must reach each other
-    if known and known.has_voters:
-        servers = known.deciders
-        needed = majority(len(servers))
-    elif known:
-        needed = max((min(quorum.r, quorum.w) for quorum in known.quorums.values()), default=0)
-
-    @cache
-    def ability(condition: Condition, has_first_ring: bool) -> _Ability:
-        up = frozenset(servers) - condition.silent
-        if not needed:
-            return _Ability(answering=up if kind.any_server else None)
-        if len(up) == len(servers) and not condition.cuts:
-            return _Ability(answering=up)
-        from splitbrain.actors.protocols.dynamo.settings import DynamoSettings  # lazy: few services have quorums
-        from splitbrain.experiments.results.harms.causes.replicas import Replicas
-
-        has_members = part.system.settings.get("spares", 0) < len(servers)
-        if has_first_ring and has_members and issubclass(kind.settings_type, DynamoSettings):
-            settings = settings_from(part.system.settings, kind.settings_type)
-            replicas = Replicas(plan, recording.topology, part.name, settings)
-            short, coordinators = replicas.under(condition)
-            if not up or replicas.are_all_keys(short):
-                return _Ability({"too_few_replicas"})
-            return _Ability({"too_few_replicas"} if short else set(), coordinators, short)
-        is_enough = any(len(condition.reached_by(server, servers)) >= needed for server in up)
-        return _Ability(set() if is_enough else {"too_few_replicas"})
-
-    return ability
+        answering = frozenset()
+    elif answering is not None:
+        answering -= condition.starting
+    gravest_first = tuple(kind for kind in _GRAVEST_FIRST if kind in lacks)
+    return ServiceState(span, condition, gravest_first, answering, ability.short_keys, ability.stalled_leaders)

@@ -1,10 +1,14 @@
 """The evidence of a run: all that the search for harms needs of its recording. It depends on no baseline.
 
-gather.py       the requests, and the facts beside them (file.py keeps them in the run's folder)
-deliveries.py   messages on their way to a consumer, counted as requests
-classes.py      whether each request failed, was refused, stale, slow or fine
-turns.py        the rows of a run's steps, and their turns (spans.py: arithmetic on times)
-replies.py      what HTTP servers answered
-exits.py        real servers that ended by themselves
-request_lag.py  how much of each request's wait the machine's lag can explain (lag_effect.py: of each metric)
+evidence.py       its types: the requests, and the facts beside them
+file.py           keeps it in the run's folder
+classes.py        whether each request failed, was refused, stale, slow or fine
+turns.py          the rows of a run's steps, and their turns
+spans.py          arithmetic on times
+gather.py         makes the evidence from a recording
+  deliveries.py   messages on their way to a consumer, counted as requests
+  replies.py      what HTTP servers answered
+  exits.py        real servers that ended by themselves
+  request_lag.py  how much of each request's wait the machine's lag can explain
+  lag_effect.py   how much of each metric it can explain
 """

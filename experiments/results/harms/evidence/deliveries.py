@@ -24,11 +24,9 @@ from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import of_functions
 from splitbrain.experiments.measure.recording.services import of_workloads
 from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests, percentiles
-from splitbrain.experiments.measure.users.table import Table
-from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.results.store.harms import DELIVERY, SENDS
 
 NEVER_DELIVERED = "never delivered"
-SENDS = {"messages": "send", "orders": "add"}  # by model: the function whose value goes on to a consumer
 WAITS_PER_DOUBLING = 16  # in a very long run, the waits at one index are within 5%
 
 
@@ -36,12 +34,6 @@ class Deliveries(NamedTuple):
     """What became of a run's acknowledged messages."""
 
     requests: dict[Group, Requests]
-
-
-def deliveries_of(recording: Recording, table: Table) -> dict[Group, Requests]:
-    """A request for each acknowledged message. It is answered when a consumer gets the message."""
-    deliveries = deliveries_in(recording) if table.requests else None
-    return deliveries.requests if deliveries else {}
 
 
 @once_per_history

@@ -5,7 +5,7 @@ This module also finds a common reason for such exits: a loss of power has dropp
 
 import os
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -18,6 +18,7 @@ from splitbrain.cluster.processes.logs import fatal_line
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.power_cuts import power_cut_ns
 from splitbrain.experiments.measure.recording.restarted_exits import restarted_exits
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Facts
 from splitbrain.experiments.results.store.harms import NO_ROW, Exit, FirstStartLoss
 
 FILES_NAMED = 10
@@ -34,12 +35,18 @@ class _ExitKey(NamedTuple):
     status: int
 
 
-def exits_of(recording: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[Exit]:
-    """An `Exit` for each server, status and step that it followed. Those before the run are counted apart.
+class _Step(NamedTuple):
+    """A step of the fault schedule."""
 
-    Args:
-        step_at: the `fault` and the `row` at a time in ns.
-    """
+    name: str
+    row: int
+
+
+_NO_STEP = _Step("", NO_ROW)
+
+
+def exits_of(recording: Recording, facts: Facts) -> Iterator[Exit]:
+    """An `Exit` for each server, status and step that it followed. Those before the run are counted apart."""
     alike: dict[_ExitKey, list[Exit]] = {}
     draining: set[NodeId] = set()
     restarted = {(seen.node, seen.time_ns) for server in restarted_exits(recording).values() for seen in server.exits}
@@ -52,7 +59,7 @@ def exits_of(recording: Recording, step_at: Callable[[int], tuple[str, int]]) ->
             case ExitedAfterError(status=status) if seen.node in draining and status in CLEAN_STATUSES:
                 pass  # a planned stop during a fault of the disk
             case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
-                fault, row = step_at(seen.time_ns) if seen.time_ns > 0 else ("", NO_ROW)
+                fault, row = _step_before(facts, seen.time_ns) if seen.time_ns > 0 else _NO_STEP
                 ended = Exit(
                     server=recording.topology.name(seen.node),
                     status=status,
@@ -69,15 +76,23 @@ def exits_of(recording: Recording, step_at: Callable[[int], tuple[str, int]]) ->
         yield replace(alike[key][0], count=len(alike[key]))
 
 
-def first_start_losses(recording: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[FirstStartLoss]:
-    """Each loss of the files of a first start, in the row of its loss of power. `step_at` is as for `exits_of`."""
+def first_start_losses(recording: Recording, facts: Facts) -> Iterator[FirstStartLoss]:
+    """Each loss of the files of a first start, in the row of its loss of power."""
     for seen in of_kinds(recording.events, FirstFilesLost):
         assert isinstance(seen.event, FirstFilesLost)
-        _, row = step_at(power_cut_ns(recording, seen.node, seen.time_ns))
+        row = _step_before(facts, power_cut_ns(recording, seen.node, seen.time_ns)).row
         files = (
             _named_files(seen.event.paths, _next_failure_log(recording, seen.node, seen.time_ns)) or seen.event.files
         )
         yield FirstStartLoss(server=recording.topology.name(seen.node), files=files, row=row)
+
+
+def _step_before(facts: Facts, at_ns: int) -> _Step:
+    """The step that an event at some time follows."""
+    felt_ns = at_ns + SLACK_NS
+    if felt_ns < (facts.disturbed_ns or 0):
+        return _NO_STEP
+    return _Step(facts.fault_before(felt_ns), facts.turns.at(felt_ns).row)
 
 
 def _next_failure_log(recording: Recording, node: NodeId, since_ns: int) -> str:

@@ -6,13 +6,16 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
+from splitbrain.actors.load import Saturated
+from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.fabric_table import RAY
+from splitbrain.cluster.journal import ServerLoad
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.measure.checkers.final_reads import final_reads_differ
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics.downtime import table_of
-from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import FAILED, Group, Requests
@@ -20,8 +23,7 @@ from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan, fault_label, numbered
 from splitbrain.experiments.results.harms.causes.calls import overwriting_workloads
 from splitbrain.experiments.results.harms.causes.outages import outages_of
-from splitbrain.experiments.results.harms.causes.request_causes import causes_of
-from splitbrain.experiments.results.harms.evidence.deliveries import deliveries_of
+from splitbrain.experiments.results.harms.causes.states import is_ever_impaired
 from splitbrain.experiments.results.harms.evidence.evidence import (
     SLACK_NS,
     Evidence,
@@ -34,7 +36,7 @@ from splitbrain.experiments.results.harms.losses.lost_writes import checks_losse
 from splitbrain.experiments.results.store.harms import (
     DELIVERY,
     LOAD_CHANGE,
-    NO_ROW,
+    SENDS,
     Cause,
     Outage,
 )
@@ -52,39 +54,67 @@ def evidence_of(
     final reads prove them. Deliveries, replies, exits and lag are taken from the whole too.
     """
     before_wait = before_final_wait(recording)
-    if overwriting := overwriting_workloads(plan, before_wait):
-        from splitbrain.experiments.results.harms.losses.last_write_wins import (
-            table_by_last_writes,  # lazy: few runs have siblings
-        )
+    overwriting = overwriting_workloads(plan, before_wait)
+    table = _table_of(before_wait, overwriting)
+    requests_by_group = {**table.requests, **_deliveries(recording, table)}
+    outages = outages_of(plan, before_wait)
+    causes_by_group: Mapping[Group, Sequence[Cause | None]] = {}
+    if outages or _may_have_other_causes(plan, before_wait):
+        from splitbrain.experiments.results.harms.causes.request_causes import causes_of  # lazy: a calm run has none
 
-        table = table_by_last_writes(before_wait, overwriting)
-    else:
-        table = table_of(before_wait)
-    by_group = {**table.requests, **deliveries_of(recording, table)}
-    facts, requests = evidence_of_requests(before_wait, table, by_group, causes_of(plan, before_wait, table, by_group))
+        causes_by_group = causes_of(plan, before_wait, table, requests_by_group)
+    facts, requests = evidence_of_requests(before_wait, table, requests_by_group, causes_by_group)
     facts = replace(
         facts,
-        outages=outages_of(plan, before_wait),
+        outages=outages,
         losses=losses_of(plan, recording, metrics, verdicts, row_at=facts.row_at if facts.faults else None),
         keeps_last_write=bool(overwriting),
         checks_losses=checks_losses(plan, recording),
         has_whole_table=_is_kept_whole(table) and not overwriting,
     )
-    if final_reads_differ(recording):
-        from splitbrain.experiments.results.harms.losses.remnants import (
-            proven_remnants,  # lazy: most replicas have converged
-        )
+    evidence = _with_rare_facts(Evidence(facts, requests), plan, recording, metrics)
+    return Evidence(_with_outages_by_step(evidence.facts), evidence.requests)
 
-        facts = replace(facts, proven_remnants=proven_remnants(recording, metrics))
+
+def _table_of(recording: Recording, overwriting: Sequence[str]) -> Table:
+    """The table of users. The workloads in `overwriting` use a store that keeps only the last write."""
+    if not overwriting:
+        return table_of(recording)
+    from splitbrain.experiments.results.harms.losses import last_write_wins  # lazy: few runs have siblings
+
+    return last_write_wins.table_by_last_writes(recording, overwriting)
+
+
+def _deliveries(recording: Recording, table: Table) -> Mapping[Group, Requests]:
+    """A request for each acknowledged message. It is answered when a consumer gets the message."""
+    if not table.requests or SENDS.keys().isdisjoint(recording.models.values()):
+        return {}
+    from splitbrain.experiments.results.harms.evidence.deliveries import deliveries_in  # lazy: few runs have messages
+
+    deliveries = deliveries_in(recording)
+    return deliveries.requests if deliveries else {}
+
+
+def _may_have_other_causes(plan: Plan, recording: Recording) -> bool:
+    """Whether anything but an outage can have held up a request: a fault, an impaired node or a busy server."""
+    has_busy_server = any(of_kinds(recording.events, Saturated, ServerLoad, Worked))
+    return bool(recording.faults) or is_ever_impaired(plan, recording) or has_busy_server
+
+
+def _with_rare_facts(evidence: Evidence, plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Evidence:
+    """Adds what only some runs have: remnants, the replies and exits of real servers, and the machine's lag."""
+    facts, requests = evidence
+    if final_reads_differ(recording):
+        from splitbrain.experiments.results.harms.losses import remnants  # lazy: most replicas have converged
+
+        facts = replace(facts, proven_remnants=remnants.proven_remnants(recording, metrics))
     if has_real_servers(plan):
         facts = _with_replies_and_exits(facts, plan, recording)
     if plan.fabric == RAY:
-        from splitbrain.experiments.results.harms.evidence.request_lag import (
-            with_lag,  # lazy: only hosts on Ray have lag
-        )
+        from splitbrain.experiments.results.harms.evidence import request_lag  # lazy: only hosts on Ray have lag
 
-        facts, requests = with_lag(Evidence(facts, requests), plan, recording, metrics)
-    return Evidence(_with_outages_by_step(facts), requests)
+        return request_lag.with_lag(Evidence(facts, requests), plan, recording, metrics)
+    return Evidence(facts, requests)
 
 
 def evidence_of_requests(
@@ -173,13 +203,6 @@ def _with_replies_and_exits(facts: Facts, plan: Plan, recording: Recording) -> F
     )
     from splitbrain.experiments.results.harms.evidence.replies import first_replies, nothing_found
 
-    def step_at(at_ns: int) -> tuple[str, int]:
-        """The name and the row of the step that an event at some time follows."""
-        felt_ns = at_ns + SLACK_NS
-        if felt_ns < (facts.disturbed_ns or 0):
-            return "", NO_ROW
-        return facts.fault_before(felt_ns), facts.turns.at(felt_ns).row
-
     replies = tuple(first_replies(plan, recording))
     losses = facts.losses
     if losses:
@@ -188,8 +211,8 @@ def _with_replies_and_exits(facts: Facts, plan: Plan, recording: Recording) -> F
         facts,
         replies=replies,
         losses=losses,
-        exits=tuple(exits_of(recording, step_at)),
-        first_start_losses=tuple(first_start_losses(recording, step_at)),
+        exits=tuple(exits_of(recording, facts)),
+        first_start_losses=tuple(first_start_losses(recording, facts)),
     )
 
 

@@ -91,8 +91,10 @@ def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
         return (write for write in writes if write.invoke_ns > written_ns)
 
     overwriting = overwriting_workloads(plan, recording)
-    newer = missing_of_keys(recording, "siblings", newer_than_result) if overwriting else ()
-    not_replaced = {(write.process, write.invoke_ns) for write, _ in newer}
+    not_replaced = set()
+    if overwriting:
+        newer = missing_of_keys(recording, "siblings", newer_than_result)
+        not_replaced = {(write.process, write.invoke_ns) for write, _ in newer}
     # The workload ends with reads of its own, which are final where they meet every write.
     is_proven = has_failed_check or (metrics.get("writes_lost") and not servers_without_overlap(recording))
     for write, fate in missing_of_keys(recording, "siblings", _lacked_puts):

@@ -94,7 +94,7 @@ def _doubt_about_unread_keys(recording: Recording, reads: Sequence[Operation]) -
     if unread_keys:
         for item in ITEMS:
             if item.is_written_in(recording):
-                return (_bare(item.name, 0, is_unknown=True),)
+                return (_loss_of_count(item.name, 0, is_unknown=True),)
     return None
 
 
@@ -115,7 +115,7 @@ def _lost_records(recording: Recording) -> list[Harm]:
     """The committed records that the new leader of a log lacked. Its consumers may have got them before."""
     has_log = HighWatermark in (recording.system_events or ())
     count = sum(partition.lost for partition in progress(recording).partitions.values()) if has_log else 0
-    return [_bare("record", count, is_unknown=False)] if count else []
+    return [_loss_of_count("record", count, is_unknown=False)] if count else []
 
 
 def _are_all_read(recording: Recording, metrics: Metrics) -> bool:
@@ -142,8 +142,9 @@ def _last_writes_and_reads_ns(recording: Recording, models: dict[str, str]) -> t
     """
     last_write_ns: dict[str, int] = {}
     last_read_ns: dict[str, int] = {}
-    operations = of_workloads(recording.history, models) if models else ()
-    for operation in operations:
+    if not models:
+        return last_write_ns, last_read_ns  # without a pass over the history
+    for operation in of_workloads(recording.history, models):
         if operation.outcome != "ok":
             continue
         key = operation.key if models[operation.workload] in ("siblings", "carts") else operation.workload
@@ -182,10 +183,10 @@ class _Tally:
     def harm(self, item: str, count: int, *, is_unknown: bool) -> Harm:
         """A harm with this count. It has users and times only if these writes are all that it counts."""
         if count != self.count:
-            return _bare(item, count, is_unknown=is_unknown)
+            return _loss_of_count(item, count, is_unknown=is_unknown)
         spans = _joined(self.times_ns.values(), self._step_ns)
         return replace(
-            _bare(item, count, is_unknown=is_unknown),
+            _loss_of_count(item, count, is_unknown=is_unknown),
             users=tuple(sorted(self.users)),
             share=count / _acknowledged(self.recording, self.users, spans),
             length_ms=sum(end_ns - begin_ns for begin_ns, end_ns in spans) / 1e6,
@@ -254,7 +255,7 @@ def _acknowledged(recording: Recording, users: set[UserGroup], spans: Sequence[S
     return count
 
 
-def _bare(item: str, count: int, *, is_unknown: bool) -> Harm:
+def _loss_of_count(item: str, count: int, *, is_unknown: bool) -> Harm:
     """A loss of which only the count is known."""
     return Harm(
         kind="lost",

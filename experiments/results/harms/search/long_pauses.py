@@ -10,9 +10,9 @@ import numpy as np
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Indexes, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
+from splitbrain.experiments.results.harms.search.arrivals import LONG_PAUSE_NS, Arrivals, are_failures_by_chance
 from splitbrain.experiments.results.harms.search.fragment import Fragment
-from splitbrain.experiments.results.harms.search.spared import divided
-from splitbrain.experiments.results.harms.search.total_outages import LONG_PAUSE_NS, Arrivals, are_failures_by_chance
+from splitbrain.experiments.results.harms.search.spared import by_function, by_region
 
 
 def long_pauses(evidence: Evidence, fragments: Sequence[Fragment]) -> list[Fragment]:
@@ -44,9 +44,7 @@ def long_pauses(evidence: Evidence, fragments: Sequence[Fragment]) -> list[Fragm
 def _nameable_users(evidence: Evidence) -> Iterator[UserSet]:
     """The sets of users that have a short name: each workload, and each of its regions and functions."""
     for users in evidence.facts.workloads():
-        yield from dict.fromkeys(
-            (users, *divided(evidence.facts, users, "region"), *divided(evidence.facts, users, "function"))
-        )
+        yield from dict.fromkeys((users, *by_region(evidence.facts, users), *by_function(evidence.facts, users)))
 
 
 def _is_stated(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool:

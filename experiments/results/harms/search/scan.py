@@ -26,6 +26,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.baseline import Baseline
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Column, Evidence, Indexes, Mask, UserSet
 from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, without
+from splitbrain.experiments.results.harms.search.arrivals import TotalOutage
 from splitbrain.experiments.results.harms.search.criteria import Criterion
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 from splitbrain.experiments.results.harms.search.remainder import Remainder, Taken
@@ -33,7 +34,7 @@ from splitbrain.experiments.results.harms.search.shortfalls import Shortfalls
 from splitbrain.experiments.results.harms.search.significance import Significance
 from splitbrain.experiments.results.harms.search.spared import hit_users, subsets_of, tallies_of
 from splitbrain.experiments.results.harms.search.stretches import Stretch
-from splitbrain.experiments.results.harms.search.total_outages import OutageSearch, TotalOutage
+from splitbrain.experiments.results.harms.search.total_outages import OutageSearch
 
 NEAR_NS = 2_000_000_000  # when a candidate is split by users, each part may grow by at least this much on both sides
 

@@ -1,6 +1,6 @@
 """Tells the users that a stretch of harm has hit from the regions or functions that it has spared."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -43,28 +43,37 @@ def tallies_of(evidence: Evidence, marked: Marked, chosen: Indexes | slice) -> T
     return Tallies(by_group(marked.harmed), by_group(marked.judged))
 
 
-def divided(facts: Facts, users: UserSet, field: str) -> list[UserSet]:
-    """Divides some users by their `region` or by their `function`."""
-    if field == "function" and facts.is_closed(users):  # each client of a closed loop calls all its functions
+def by_region(facts: Facts, users: UserSet) -> list[UserSet]:
+    return _divided({group: facts.users[group].region for group in users})
+
+
+def by_function(facts: Facts, users: UserSet) -> list[UserSet]:
+    """The users of a closed loop stay together, since each of its clients calls all its functions."""
+    if facts.is_closed(users):
         return [users]
-    groups_by_value: dict[str, list[int]] = {}
-    for group in users:
-        groups_by_value.setdefault(getattr(facts.users[group], field), []).append(group)
-    return [frozenset(groups_by_value[value]) for value in sorted(groups_by_value)]
+    return _divided({group: facts.users[group].function for group in users})
+
+
+def _divided(names: Mapping[int, str]) -> list[UserSet]:
+    """The groups that have the same name, in the order of the names."""
+    groups_by_name: dict[str, list[int]] = {}
+    for group, name in names.items():
+        groups_by_name.setdefault(name, []).append(group)
+    return [frozenset(groups_by_name[name]) for name in sorted(groups_by_name)]
 
 
 def subsets_of(facts: Facts, users: UserSet) -> list[UserSet]:
     """Each region, function and group among some users."""
-    regions = divided(facts, users, "region")
-    functions = divided(facts, users, "function")
-    groups = (group for region in regions for group in divided(facts, region, "function"))
+    regions = by_region(facts, users)
+    functions = by_function(facts, users)
+    groups = (group for region in regions for group in by_function(facts, region))
     return [subset for subset in dict.fromkeys((*regions, *functions, *groups)) if subset != users]
 
 
 def hit_users(facts: Facts, users: UserSet, seen: Tallies, usual: Tallies) -> UserSet:
     """The users without the regions, or else the functions, that were spared beyond chance."""
-    regions = divided(facts, users, "region")
-    functions = divided(facts, users, "function")
+    regions = by_region(facts, users)
+    functions = by_function(facts, users)
     if cuts := [*_cuts(regions, seen, usual), *_cuts(functions, seen, usual)]:
         return max(cuts, key=lambda cut: cut.score).hit
     return named_users(facts, users, seen)
@@ -72,8 +81,8 @@ def hit_users(facts: Facts, users: UserSet, seen: Tallies, usual: Tallies) -> Us
 
 def named_users(facts: Facts, users: UserSet, seen: Tallies) -> UserSet:
     """Leaves out the regions without a harmed request, unless the users are in all regions, so that none is named."""
-    regions = divided(facts, users, "region")
-    if len(regions) == len(divided(facts, facts.workload_of(users), "region")):
+    regions = by_region(facts, users)
+    if len(regions) == len(by_region(facts, facts.workload_of(users))):
         return users
     return frozenset().union(*(region for region in regions if seen.of(region).harmed))
 
