@@ -1,0 +1,92 @@
+"""Evidence and fragments that are written out by hand, with all times in seconds.
+
+A run lasts 30 s. Its two groups of users take turns, so that a request is due every 20 ms. A fine one takes 10 ms.
+"""
+
+from typing import NamedTuple
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.windows import FaultSpan
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Planned, RequestColumns
+from splitbrain.experiments.results.harms.search import criteria
+from splitbrain.experiments.results.harms.search.fragment import Fragment
+from splitbrain.experiments.results.store.timeline import UserGroup
+
+EU, US, BOTH = frozenset({0}), frozenset({1}), frozenset({0, 1})
+USERS = (UserGroup("eu", "shop", "read"), UserGroup("us", "shop", "read"))
+ERRORS = ("", "unavailable", "connection-reset", "timed-out")
+CRITERIA = {"failed": criteria.FAILED, "stale": criteria.STALE, "slow": criteria.LATE}
+END_S = 30
+
+
+def ns(seconds):
+    return round(seconds * 1e9)
+
+
+def span(begin_s, end_s):
+    return Span(ns(begin_s), ns(end_s))
+
+
+def seconds(spans):
+    return [(round(begin_ns / 1e9, 2), round(end_ns / 1e9, 2)) for begin_ns, end_ns in spans]
+
+
+class Step(NamedTuple):
+    begin_s: float
+    end_s: float = END_S
+    is_intermittent: bool = False
+
+
+class Hit(NamedTuple):
+    """A time in which one of `every` so many requests of some users is harmed."""
+
+    begin_s: float
+    end_s: float
+    slot: str = "failed"
+    every: int = 3
+    users: frozenset[int] = BOTH
+    error: str = "unavailable"
+    wait_s: float = 0.01
+
+    @property
+    def is_total(self):
+        return self.slot == "failed" and self.every == 1
+
+
+def outage(begin_s, end_s, **fields):
+    return Hit(begin_s, end_s, every=1, **fields)
+
+
+def slow(begin_s, end_s, wait_s=0.3, **fields):
+    return Hit(begin_s, end_s, "slow", wait_s=wait_s, **fields)
+
+
+def made(steps, hits, **facts):
+    """The evidence of a run with these steps and hits, and a fragment for each hit, which has no row yet."""
+    due_ns = np.arange(0, ns(END_S), ns(0.02))
+    requests = RequestColumns._make(np.zeros((len(RequestColumns._fields), len(due_ns)), np.int64))
+    requests.users[1::2] = 1
+    requests.due_ns[:] = due_ns
+    requests.ended_ns[:] = due_ns + ns(0.01)
+    requests.sizes[:] = requests.answered[:] = 1
+    fragments = []
+    for hit in hits:
+        time = span(hit.begin_s, hit.end_s)
+        harmed = requests.of(hit.users, time)[:: hit.every]
+        requests.ended_ns[harmed] = due_ns[harmed] + ns(hit.wait_s)
+        if hit.slot == "failed":
+            requests.answered[harmed] = 0
+            requests.errors[harmed] = ERRORS.index(hit.error)
+        else:
+            (requests.late if hit.slot == "slow" else requests.stale)[harmed] = 1
+        fragments.append(Fragment(CRITERIA[hit.slot], hit.users, (time,), harmed, time.begin_ns, is_total=hit.is_total))
+
+    faults, planned = [], {}
+    for name, step in zip("ABCD", steps, strict=False):
+        faults.append(FaultSpan(name, 1, span(step.begin_s, step.end_s)))
+        planned[faults[-1].label] = Planned(name, ns(step.begin_s), step.is_intermittent)
+    usual = {"closed_loops": frozenset(), "causes": (None,), "outages": (), "losses": None, "step_ns": 1}
+    fields = {"span": span(0, END_S), "faults": tuple(faults), "planned": planned, "users": USERS, "errors": ERRORS}
+    return Evidence(Facts(**usual | fields | facts), requests), fragments
