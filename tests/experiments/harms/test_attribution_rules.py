@@ -1,7 +1,7 @@
 """Which step is blamed for a fragment. Each rule has a case that it decides, and a case beyond each of its limits."""
 
 import pytest
-from support.stores.made_evidence import EU, US, Hit, Step, made, ns, outage, seconds, slow
+from support.stores.made_evidence import EU, US, USERS, Hit, Step, made, ns, outage, seconds, slow
 
 from splitbrain.experiments.results.harms.attribution.felt_times import split_at_next_step, with_felt_time_corrected
 from splitbrain.experiments.results.harms.attribution.ongoing import ongoing_harms
@@ -229,3 +229,16 @@ def test_a_later_row_mentions_a_harm_that_goes_on(heal_s, later, expected):
     (ongoing,) = ongoing_harms(evidence, [fragment._replace(row=A) for fragment in fragments])
     assert (ongoing.row, ongoing.from_rows, ongoing.topic) == (B, (A,), "failed")
     assert (ongoing.length_ms, ongoing.prolonged_ms, ongoing.is_milder, ongoing.is_over) == expected
+
+
+@pytest.mark.parametrize(("us_until_s", "users"), [(16.5, USERS), (15.5, USERS[:1])])
+def test_a_harm_goes_on_for_the_users_who_have_it_about_as_long_as_any(us_until_s, users):
+    evidence, fragments = made(STACKED, [Hit(5, 20, users=EU), Hit(5, us_until_s, users=US)])
+    (ongoing,) = ongoing_harms(evidence, [fragment._replace(row=A) for fragment in fragments])
+    assert ongoing.users == users
+
+
+def test_a_harm_is_not_called_milder_than_a_few_requests():
+    evidence, fragments = made(STACKED, [Hit(9.7, 10), Hit(10, 14, every=9)])
+    (ongoing,) = ongoing_harms(evidence, [fragment._replace(row=A) for fragment in fragments])
+    assert not ongoing.is_milder
