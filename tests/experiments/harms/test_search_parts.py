@@ -165,3 +165,21 @@ def test_a_later_heal_begins_another_turn_of_an_earlier_step():
     assert turns.changes_ns(span(0, 30)) == [ns(10), ns(12), ns(20), ns(25)]
     assert [turns.last_healed(span(*time)) for time in ((11, 13), (11, 21))] == [2, 1]
     assert [len(row.in_force) for row in turns.rows()] == [0, 1, 0]
+
+
+@pytest.mark.parametrize(("is_other_idle", "workloads"), [(False, []), (True, ["shop", "other"])])
+def test_a_workload_that_pauses_under_a_fault_is_unknown_only_if_all_do(is_other_idle, workloads):
+    idle = {"shop": (span(4, 9),), "other": (span(4, 9),) if is_other_idle else ()}
+    evidence, _ = made([Step(5, 8)], [], users=(USERS[0], USERS[1]._replace(workload="other")), idle_spans=idle)
+    requests = evidence.requests
+    for users in (EU, US) if is_other_idle else (EU,):
+        requests.sizes[requests.of(users, span(4, 9))] = 0
+    unknown = unknown_harms(evidence, baseline_of(evidence), [])
+    assert [found.users[0].workload for found in unknown] == workloads
+
+
+@pytest.mark.parametrize(("idle_until_s", "spans"), [(7.8, [(5, 10)]), (8.5, [(5, 7.1), (8.5, 10)])])
+def test_an_outage_ends_when_the_workload_sends_nothing_for_over_a_second(idle_until_s, spans):
+    evidence = without_requests(made([Step(5)], [outage(5, 10)])[0], 7, idle_until_s)
+    found = [time for fragment in failures_in(evidence) for time in seconds(fragment.spans)]
+    assert sorted(found) == [pytest.approx(time, abs=0.05) for time in spans]
