@@ -41,6 +41,7 @@ from splitbrain.chaos.schedule import (
     names_in,
     occurrences,
     steps_in_turn,
+    wording_to_record,
 )
 from splitbrain.chaos.target_resolver import TargetResolver
 from splitbrain.cluster import drains
@@ -502,7 +503,7 @@ class Controller(Director):
         injection, began_ns = self._injections, self._control.now_ns
         resolver, rng = self._resolver(step, fault, draw, injection)
         try:
-            with self._control.injecting(injection, allows_empty=step.allow_empty):
+            with self._control.injecting(injection, allows_empty=step.allow_empty) as actions:
                 injected: object = fault.inject(self._control, resolver, rng)
         except NotInjected as reason:
             if self._voters:
@@ -528,6 +529,8 @@ class Controller(Director):
                 step.key,
                 is_on_disk_calls=step.fault in DISK_CALL_FAULTS,
                 began_ns=self._if_earlier(began_ns),
+                actions=tuple(actions),
+                wording=wording_to_record(step, fault),
             )
         )
         for command in self._control.fresh_commands():

@@ -10,6 +10,7 @@ from splitbrain.actors.message import Message
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.control import Control, Heal
+from splitbrain.cluster.fault_description import Wording
 from splitbrain.cluster.journal import SkipCause
 
 Effect: TypeAlias = Literal["delay", "loss", "duplicate", "restart"]
@@ -75,6 +76,8 @@ class Fault(Settings, frozen=True):
     The orders of a hunt may then do the same. With None, "delay" follows from `delays_work` and "duplicate" from
     `repeats_messages`, and a hunt draws only the fault's times, not its targets and strength.
     """
+    wording: ClassVar[Wording] = Wording()
+    """Its title, its sentences and its marks in pictures. A subclass of a built-in fault does not inherit them."""
     takes_down: ClassVar[bool] = False  # whether its nodes send no answers while it lasts
     stops: ClassVar[bool] = False  # whether it stops and restarts nodes; Ray then keeps spare processes ready
     is_momentary: ClassVar[bool] = False  # whether it is over as soon as it is injected
@@ -84,7 +87,12 @@ class Fault(Settings, frozen=True):
     may_target_clients: ClassVar[bool] = False  # whether its targets may name client nodes
     asks: ClassVar[tuple[type[Message], ...]] = ()  # the messages that it sends; the system must handle them
     waits_for_starts: ClassVar[bool] = False  # whether it waits for servers that are starting, as with `takes_down`
-    acts_like: ClassVar[tuple[str, ...]] = ()  # the built-in faults whose sync or clock hooks it needs on real servers
+    acts_like: ClassVar[tuple[str, ...]] = ()
+    """The built-in faults whose primitives it calls. On real servers it gets their sync and clock hooks.
+
+    A fault in FAULTS is also refused by each system that refuses one of them.
+    """
+    _outlasts_orders: ClassVar[bool] = False  # whether its effect goes on once an order chooses each step
 
     # For checkers and metrics. The defaults are lenient about late and lost requests. A subclass of a built-in fault
     # does not inherit that fault's values: it starts from these defaults.

@@ -1,6 +1,7 @@
 """The base class of faults on single nodes: they impair the nodes while they last."""
 
 from random import Random
+from typing import ClassVar
 
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
@@ -10,6 +11,8 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 class NodeFault(Fault, kw_only=True, frozen=True):
     """Impairs `nodes`. If it `stops` them, its heal also restarts them."""
+
+    _outlasts_orders: ClassVar = True
 
     nodes: Target
 

@@ -17,6 +17,7 @@ from splitbrain.actors.draws import exponential, one_of
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Share, settings_from
 from splitbrain.chaos.fault import Fault
 from splitbrain.cluster.control import DuringCall
+from splitbrain.cluster.fault_description import Wording
 from splitbrain.cluster.streams import stream
 from splitbrain.cluster.user_class import short_name
 
@@ -109,6 +110,14 @@ def built_in_fault(step: Step) -> Fault | None:
     from splitbrain.chaos.faults import FAULTS  # imported here: reading a plan needs no faults
 
     return fault_of(step) if step.fault in FAULTS else None
+
+
+def wording_to_record(step: Step, fault: Fault) -> Wording | None:
+    """The wording of a user's fault, for the same readers; None for a built-in one."""
+    from splitbrain.chaos.faults import FAULTS  # imported here: reading a plan needs no faults
+    from splitbrain.chaos.user_fault import declared_wording
+
+    return None if step.fault in FAULTS else declared_wording(type(fault))
 
 
 class Steady(msgspec.Struct, frozen=True):

@@ -17,6 +17,7 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings
 from splitbrain.chaos.fault import Effect, Fault, outage_of
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.user_fault import acts_like
 from splitbrain.cluster.user_class import short_name
 
 PLAIN_FAULTS: Mapping[Effect, tuple[str, ...]] = {
@@ -55,8 +56,8 @@ class Tolerance(NamedTuple):
             remedy = "return the reason as a text, or None for a supported fault"
             raise WrongReason(f"why_unsupported returns {reason!r}; {remedy}")
         if reason is None and self.system.supported_faults is None and _is_kind_of_crash(fault):
-            return self.why_unsupported("crash")
-        return reason
+            reason = self.why_unsupported("crash")
+        return reason or next(filter(None, map(self.why_unsupported, faults_like(fault))), None)
 
     def why_excluded(self, fault: str) -> str | None:
         """Why the system need not survive a fault of any strength, as a clause; None if it must, within `bounds`."""
@@ -64,6 +65,7 @@ class Tolerance(NamedTuple):
         if self.why_unsupported(name) is not None:
             return f"{self.system.__name__} does not support {name}"
         names = {name, "crash"} if _is_kind_of_crash(name) else {name}
+        names.update(faults_like(name))
         if not names.isdisjoint(self.system.beyond_model) and not self.beyond:
             return f"{self.system.__name__} does not claim to survive {name}"
         return None
@@ -132,6 +134,11 @@ class Tolerance(NamedTuple):
 
     def _why_bounded(self, bound: Bound) -> str:
         return f"{self.system.__name__} does not claim to survive every {bound.fault} ({bound.because})"
+
+
+def faults_like(name: str) -> list[str]:
+    """The faults that a built-in one `acts_like`. A system that refuses or excludes one of them does so with it too."""
+    return acts_like(FAULTS[name]) if name in FAULTS else []
 
 
 @cache

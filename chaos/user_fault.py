@@ -1,9 +1,12 @@
-"""Loads a user-defined fault from a file: `fault: path/to/file.py:ClassName`."""
+"""Loads a user-defined fault from a file (`fault: path/to/file.py:ClassName`), and reads what a fault declares."""
 
 from typing import get_args
 
+import msgspec
+
 from splitbrain.chaos.fault import Effect, Fault
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.cluster.fault_description import BuiltInWording, Wording
 from splitbrain.cluster.user_class import NoSuchClass, load_subclass
 
 USER_TRAITS = ("delays_work", "loses_requests", "repeats_messages", "loses_saved_data")
@@ -20,6 +23,11 @@ def load(place: str) -> type[Fault]:
     if isinstance(effects, str | tuple | list | set) and not _are_effects(effects):
         known = ", ".join(get_args(Effect))
         raise NoSuchClass(f'{place}: effects is {effects!r}; make it a tuple such as ("delay",), with any of {known}')
+    try:
+        msgspec.convert(msgspec.structs.asdict(declared_wording(kind)), Wording)
+    except msgspec.ValidationError as error:
+        remedy = "give it texts, and as link_mark one of cut, lossy and slow"
+        raise NoSuchClass(f"{place}: its wording is wrong ({error}); {remedy}") from error
     return kind
 
 
@@ -27,6 +35,23 @@ def acts_like(kind: type[Fault]) -> list[str]:
     """The built-in faults that a class names in `acts_like`. A setting or a method of that name declares nothing."""
     declared: object = kind.acts_like
     return [name for name in FAULTS if isinstance(declared, tuple | list) and name in declared]
+
+
+def declared_wording(kind: type[Fault]) -> Wording:
+    """A class's wording, ignoring that of a built-in fault that it extends: it may do something else.
+
+    A setting or a method of that name declares nothing.
+    """
+    owner = next(base for base in kind.__mro__ if "wording" in vars(base))
+    is_of_other_fault = owner is not kind and owner.__module__.startswith("splitbrain.chaos.faults.")
+    declared: object = kind.wording
+    return declared if isinstance(declared, Wording) and not is_of_other_fault else Wording()
+
+
+def built_in_wording(name: str) -> BuiltInWording:
+    """The wording of the built-in fault of this name; an empty one for any other name."""
+    declared = declared_wording(FAULTS[name]) if name in FAULTS else Wording()
+    return BuiltInWording(**msgspec.structs.asdict(declared))
 
 
 def fault_named(name: str) -> type[Fault]:

@@ -2,6 +2,7 @@
 
 fabric    the input and the result of a fabric
 control   the primitives that faults use, on either fabric
+fault_description  a fault's words and look, and what its injection did
 topology  the nodes and their regions
 journal   the events that each host records
 features  what this machine can do

@@ -17,6 +17,7 @@ from splitbrain.actors.load import Load, loads_together
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.settings import DurationNs, Settings
 from splitbrain.cluster.drains import Drains
+from splitbrain.cluster.fault_description import Action, actions_of_impairments, actions_of_rule
 from splitbrain.cluster.journal import Links, Traffic
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.distributions import Distribution, median_ns
@@ -87,6 +88,7 @@ class Control(ABC):
         self.commands: dict[int, Message] = {}  # the operator's, by number
         self._fresh_commands: list[int] = []
         self._injection = -1
+        self._actions: list[Action] = []  # of the current call of `injecting`
         self._down: Counter[NodeId] = Counter()
         self._killed: Counter[NodeId] = Counter()  # those of them whose machine refuses requests
         self._paused: Counter[NodeId] = Counter()
@@ -96,14 +98,15 @@ class Control(ABC):
         self._loads: dict[int, Load] = {}
 
     @contextmanager
-    def injecting(self, injection: int, *, allows_empty: bool = False) -> Iterator[None]:
-        """Assign all rules and restarts made within the context to this injection of a fault."""
-        before, self._injection = self._injection, injection
+    def injecting(self, injection: int, *, allows_empty: bool = False) -> Iterator[list[Action]]:
+        """Assign all rules and restarts made within the context to this injection. Yields a list of what it does."""
+        before = self._injection, self._actions
+        self._injection, self._actions = injection, []
         self.allows_empty = allows_empty
         try:
-            yield
+            yield self._actions
         finally:
-            self._injection = before
+            self._injection, self._actions = before
 
     def rules(self) -> tuple[LinkRule, ...]:
         """All active rules, in the order in which they were added."""
@@ -140,6 +143,8 @@ class Control(ABC):
         self._rule_sets[number] = tuple(msgspec.structs.replace(rule, injection=self._injection) for rule in rules)
         links = ((tuple(map(int, rule.sources)), tuple(map(int, rule.targets))) for rule in self._rule_sets[number])
         self._fresh_links.setdefault(self._injection, {}).update(dict.fromkeys(links))
+        for rule in self._rule_sets[number]:
+            self._actions.extend(actions_of_rule(rule))
         self.apply_rules(self.rules())
 
         def heal() -> None:
@@ -160,6 +165,7 @@ class Control(ABC):
     def crash(self, nodes: Iterable[NodeId]) -> Heal:
         """Crash nodes: they lose their volatile state and unsynced writes. Returns the function that restarts them."""
         nodes = tuple(nodes)
+        self._actions.append(Action("crash", tuple(map(int, nodes))))
         if not (killed := tuple(node for node in nodes if self._killed[node])):
             return self._hold(self._down, nodes, self._end_processes, self.start_nodes)
         lift = self.impair(killed, NodeImpairments(is_silent=True))
@@ -171,6 +177,7 @@ class Control(ABC):
         They keep all their writes. With `refuses`, their open requests are reset and new ones are refused.
         """
         nodes = tuple(nodes)
+        self._actions.append(Action("kill", tuple(map(int, nodes))))
         lift = self.impair(nodes, NodeImpairments(keeps_writes=True, resets=refuses))
         restart = self._hold(self._down, nodes, self._end_processes, self.start_nodes)
         lift()
@@ -204,7 +211,9 @@ class Control(ABC):
 
     def pause(self, nodes: Iterable[NodeId]) -> Heal:
         """Pause nodes: their messages wait, and timers fire late. Returns the function that resumes them."""
-        return self._hold(self._paused, tuple(nodes), self.pause_nodes, self.resume_nodes)
+        nodes = tuple(nodes)
+        self._actions.append(Action("pause", tuple(map(int, nodes))))
+        return self._hold(self._paused, nodes, self.pause_nodes, self.resume_nodes)
 
     def release_nodes(self) -> None:
         """Resume all paused nodes and start all stopped ones, whichever faults hold them."""
@@ -233,6 +242,7 @@ class Control(ABC):
         """Impair nodes, also across restarts. Returns the function that lifts the impairments."""
         number, impaired = self._numbers, tuple(nodes)
         self._numbers += 1
+        self._actions.extend(actions_of_impairments(impaired, impairments))
         if impairments.inbox:
             impairments = msgspec.structs.replace(impairments, injection=self._injection)
         for node in impaired:

@@ -47,6 +47,7 @@ from splitbrain.actors.real.events import (
     WroteOutside,
     WroteToImage,
 )
+from splitbrain.cluster.fault_description import Action, Wording
 from splitbrain.cluster.journal_format import NEXT, Header, write_whole
 from splitbrain.cluster.models.link_rule import LinkTrouble
 
@@ -146,6 +147,8 @@ class FaultInjected(Event, frozen=True):
     key: str = ""  # the step's key in the plan; "": an earlier release recorded it
     is_on_disk_calls: bool = False  # whether `DiskCallAffected` shows its effect; never in earlier releases
     began_ns: int | None = None  # when the injection began; None: it took no time, or an earlier release recorded it
+    actions: tuple[Action, ...] | None = None  # None: an earlier release recorded it
+    wording: Wording | None = None  # of a user's fault, whose class readers must not load
 
 
 class FaultHealed(Event, frozen=True):

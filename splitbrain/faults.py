@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     )
     from splitbrain.chaos.fault import Fault, Injected, NotInjected, Resolve
     from splitbrain.cluster.control import Control, Heal
+    from splitbrain.cluster.fault_description import Wording
     from splitbrain.cluster.models.disk import Damage
     from splitbrain.cluster.models.link_rule import LinkRule
     from splitbrain.cluster.models.node_impairments import NodeImpairments
@@ -36,7 +37,7 @@ else:
 # fmt: off
 __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
     # Faults
-    "Fault", "Injected", "Resolve", "NotInjected",
+    "Fault", "Injected", "Resolve", "NotInjected", "Wording",
     # Fault primitives
     "Control", "Heal", "LinkRule", "NodeImpairments", "Damage", "Load", "Topology", "Message", "NodeId",
     # Settings and units

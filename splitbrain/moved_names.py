@@ -420,6 +420,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.compare.metrics.verdicts": ("compat.compare",),
     "experiments.compare.sides": ("experiments.compare.sides.pairing",),
     "experiments.compare.words": ("experiments.compare.answer.verdict", "compat.compare"),
+    "experiments.tools.search.counterexample.fault_words": ("compat.fault_words",),
     "experiments.tools.search.counterexample.file": ("compat.findings",),
     "experiments.tools.debug.diagnosis.causes": ("compat.diagnosis", "experiments.tools.debug.diagnosis.inquiry"),
     "experiments.tools.debug.diagnosis.evidence": ("compat.diagnosis", "experiments.tools.debug.diagnosis.message_log"),
@@ -451,6 +452,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.measure.metrics.staleness": ("compat.metrics",),
     "experiments.measure.metrics.transactions": ("experiments.measure.metrics.isolation",),
     "experiments.results.overview.broken": ("compat.report",),
+    "experiments.measure.recording.fault_details": ("compat.fault_words",),
     "experiments.measure.recording.long_history": ("experiments.measure.recording.databases",),
     "experiments.measure.recording.recording": (
         "experiments.measure.recording.recorder",

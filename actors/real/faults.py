@@ -1,4 +1,7 @@
-"""Which faults reach real servers, why the others don't, and where a fault differs from its emulated form."""
+"""Which faults reach real servers, why the others don't, and where a fault differs from its emulated form.
+
+A new fault needs no entry: its `acts_like` names the faults here whose support it shares.
+"""
 
 from typing import Literal, TypeAlias, get_args
 
@@ -15,6 +18,7 @@ POWER_LOSS = "power_loss"
 LOAD_FAULTS = ("hot_key", "slow_client", "surge")
 FSYNC_FAULTS = ("failed_fsync", "slow_fsync")
 CLOCK_FAULTS = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "leap_second")
+DRIFT = "clock_drift"
 ONLY_VIRTUAL = ("disk_full", "failed_call")
 SHELL_FAULTS = ("bit_rot", "command")
 SUPPORTED = (*SHELL_FAULTS, *NETWORK_FAULTS, *PROCESS_FAULTS, POWER_LOSS, *LOAD_FAULTS, *FSYNC_FAULTS, *CLOCK_FAULTS)

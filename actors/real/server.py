@@ -214,7 +214,7 @@ class RealServer(ContainerActor):
 
     @classmethod
     def why_unsupported(cls, fault: str, settings: Any) -> str | None:
-        is_on_clock = fault in (*faults.CLOCK_FAULTS, "clock_drift")
+        is_on_clock = fault in (*faults.CLOCK_FAULTS, faults.DRIFT)
         if (is_on_clock or fault in faults.ONLY_VIRTUAL) and getattr(settings, "clock", None) == "virtual":
             return None
         if is_on_clock and not cls.clock_functions(settings):

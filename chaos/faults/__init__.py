@@ -1,6 +1,6 @@
 """The faults that a schedule can name, one file each. Read `chaos/fault.py` first; `delay.py` is a short example.
 
-To add one, write its file here and add a line to FAULTS. Its `effects` tell all searches what it does.
+To add one, write its file here and add a line to FAULTS. CONTRIBUTING.md says what its class declares.
 """
 
 from splitbrain.actors.lazy_table import LazyTable

@@ -7,6 +7,7 @@ from splitbrain.actors.settings import Target
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.fault import Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class AddNode(ClusterFault, kw_only=True, frozen=True):
@@ -17,6 +18,14 @@ class AddNode(ClusterFault, kw_only=True, frozen=True):
     """
 
     only_adds_servers: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="add {nodes}",
+        begins="the operator asks {nodes} to join",
+        ends="the operator asks {nodes} to leave again",
+        noun="addition",
+        title_has_detail=True,
+        verb="add",
+    )
 
     nodes: Target  # the servers that join the cluster
 

@@ -6,6 +6,7 @@ from splitbrain.actors.settings import BytesPerSecond, Size
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import rate_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Bandwidth(LinkFault, kw_only=True, frozen=True):
@@ -15,6 +16,11 @@ class Bandwidth(LinkFault, kw_only=True, frozen=True):
     """
 
     effects: ClassVar = ("delay",)
+    wording: ClassVar = BuiltInWording(
+        title="slow links at {nodes}",
+        begins="the bandwidth of {nodes} is limited ({rest})",
+        link_mark="slow",
+    )
 
     rate: BytesPerSecond
     buffer: Size = 64 * 1024

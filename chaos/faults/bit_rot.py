@@ -8,6 +8,7 @@ from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import Most, Size, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class BitRot(Fault, frozen=True, omit_defaults=True):
@@ -20,6 +21,10 @@ class BitRot(Fault, frozen=True, omit_defaults=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     takes_down: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        begins="{nodes} crash{es}, and one log entry on the disk is corrupted",
+        rewords=("a log item rotten", "with a corrupted log entry"),
+    )
 
     nodes: Target
     files: str | None = None  # a pattern of paths in a real server's folder, in which `*` matches `/` too

@@ -5,6 +5,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.node_fault import NodeFault
 from splitbrain.chaos.words import time_words
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -12,6 +13,11 @@ class BoundedInbox(NodeFault, kw_only=True, frozen=True):
     """Queue at most `messages` at each of `nodes`, which takes `time` per message; drop the excess."""
 
     effects: ClassVar = ("delay",)
+    _outlasts_orders: ClassVar = False
+    wording: ClassVar = BuiltInWording(
+        begins="the inbox of {nodes} is limited ({rest})",
+        rewords=("may wait", "messages may queue"),
+    )
 
     messages: int
     time_ns: DurationNs

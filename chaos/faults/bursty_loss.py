@@ -6,6 +6,7 @@ from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class BurstyLoss(LinkFault, kw_only=True, frozen=True):
@@ -17,6 +18,11 @@ class BurstyLoss(LinkFault, kw_only=True, frozen=True):
     """
 
     effects: ClassVar = ("loss",)
+    wording: ClassVar = BuiltInWording(
+        title="lossy links at {nodes}",
+        begins="links of {nodes} begin to lose messages ({rest})",
+        link_mark="lossy",
+    )
 
     share: Share
     length: float = 8.0

@@ -4,6 +4,7 @@ from typing import Annotated, ClassVar
 
 from splitbrain.actors.settings import Most
 from splitbrain.chaos.node_fault import NodeFault
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 _MAX_PPM = 10_000_000
@@ -16,6 +17,7 @@ class ClockDrift(NodeFault, kw_only=True, frozen=True):
     cuts: ClassVar = False
     drifts_clocks: ClassVar = True
     stretches_work: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="the clock of {nodes} begins to drift ({rest})")
 
     ppm: Annotated[int, Most(_MAX_PPM)]
 

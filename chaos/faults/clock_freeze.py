@@ -3,6 +3,7 @@
 from typing import ClassVar
 
 from splitbrain.chaos.node_fault import NodeFault
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -12,6 +13,7 @@ class ClockFreeze(NodeFault, kw_only=True, frozen=True):
     effects: ClassVar = ()
     cuts: ClassVar = False
     delays_work: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="the wall clock of {nodes} stops")
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(clock_stands=True)

@@ -5,6 +5,7 @@ from typing import ClassVar, Literal
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.node_fault import NodeFault
 from splitbrain.chaos.words import time_words
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -14,6 +15,7 @@ class ClockJump(NodeFault, kw_only=True, frozen=True):
     effects: ClassVar = ()
     cuts: ClassVar = False
     delays_work: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="the wall clock of {nodes} jumps {rest}")
 
     by_ns: DurationNs
     direction: Literal["forward", "back"] = "forward"

@@ -9,6 +9,7 @@ from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.heals import Heals
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -18,6 +19,8 @@ class ClockStrobe(Fault, frozen=True):
     effects: ClassVar = ()
     cuts: ClassVar = False
     delays_work: ClassVar = False
+    _outlasts_orders: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="the wall clock of {nodes} begins to jump back and forth ({rest})")
 
     nodes: Target
     by_ns: DurationNs

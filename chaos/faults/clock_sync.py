@@ -23,6 +23,7 @@ class ClockSync(Fault, frozen=True):
     effects: ClassVar = ()
     cuts: ClassVar = False
     delays_work: ClassVar = False
+    _outlasts_orders: ClassVar = True
 
     nodes: Target
     by_ns: DurationNs

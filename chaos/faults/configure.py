@@ -10,6 +10,7 @@ from splitbrain.actors.settings import MS, DurationNs, Most, Target, file_key
 from splitbrain.chaos.fault import Injected, Resolve
 from splitbrain.chaos.rollout import Rollout, roll_out
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -23,6 +24,8 @@ class Configure(Rollout, kw_only=True, frozen=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     stays: ClassVar = True
+    _outlasts_orders: ClassVar = True
+    wording: ClassVar = BuiltInWording(noun="configuration change")
 
     nodes: Target
     setting: str  # the name of the setting that changes, as written in the file

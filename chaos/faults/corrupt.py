@@ -6,6 +6,7 @@ from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Corrupt(LinkFault, kw_only=True, frozen=True):
@@ -15,6 +16,12 @@ class Corrupt(LinkFault, kw_only=True, frozen=True):
     """
 
     effects: ClassVar = ("loss",)
+    wording: ClassVar = BuiltInWording(
+        begins="links of {nodes} begin to corrupt messages ({rest})",
+        noun="message corruption",
+        link_mark="lossy",
+        rewords=("spoiled", "of messages corrupted"),
+    )
 
     share: Share
 

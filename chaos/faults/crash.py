@@ -6,6 +6,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Crash(Fault, frozen=True):
@@ -19,6 +20,7 @@ class Crash(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True
+    wording: ClassVar = BuiltInWording(title="{nodes} crashed", begins="{nodes} crash{es}", verb="crash")
 
     nodes: Target | None = None
     host_of: Target | None = None

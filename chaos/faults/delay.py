@@ -5,6 +5,7 @@ from typing import ClassVar
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import random_time_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.distributions import Distribution, RandomDurationNs
 
 
@@ -16,6 +17,12 @@ class Delay(LinkFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False
+    wording: ClassVar = BuiltInWording(
+        title="slow links at {nodes}",
+        begins="links of {nodes} begin to delay messages ({rest})",
+        noun="message delay",
+        link_mark="slow",
+    )
 
     time_ns: RandomDurationNs
 

@@ -6,6 +6,7 @@ from splitbrain.chaos.message_fault import MessageFault
 from splitbrain.cluster.control import Heal
 from splitbrain.cluster.engine.due import Due
 from splitbrain.cluster.engine.in_flight import InFlight
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Deliver(MessageFault, kw_only=True, frozen=True):
@@ -18,6 +19,7 @@ class Deliver(MessageFault, kw_only=True, frozen=True):
     cuts: ClassVar = False
     delays_work: ClassVar = False
     loses_requests: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="{detail} is delivered now", noun="delivery")
 
     def apply(self, in_flight: InFlight, due: Due) -> Heal:
         in_flight.deliver(due)

@@ -4,6 +4,7 @@ from typing import ClassVar
 
 from splitbrain.chaos.node_fault import NodeFault, then_restart_exited
 from splitbrain.cluster.control import Control, Heal
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -15,6 +16,10 @@ class DiskFull(NodeFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ()
     cuts: ClassVar = False
+    wording: ClassVar = BuiltInWording(
+        begins="the disk of {nodes} is full",
+        rewords=("no room", "without free disk space"),
+    )
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(no_appends=True)

@@ -6,6 +6,7 @@ from splitbrain.chaos.message_fault import MessageFault
 from splitbrain.cluster.control import Heal
 from splitbrain.cluster.engine.due import Due
 from splitbrain.cluster.engine.in_flight import InFlight
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Drop(MessageFault, kw_only=True, frozen=True):
@@ -16,6 +17,7 @@ class Drop(MessageFault, kw_only=True, frozen=True):
     is_momentary: ClassVar = True
     is_on_links: ClassVar = True
     is_intermittent: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="{detail} is dropped")
 
     def apply(self, in_flight: InFlight, due: Due) -> Heal:
         in_flight.drop(due)

@@ -6,6 +6,7 @@ from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Duplicate(LinkFault, kw_only=True, frozen=True):
@@ -15,6 +16,11 @@ class Duplicate(LinkFault, kw_only=True, frozen=True):
     delays_work: ClassVar = False
     loses_requests: ClassVar = False
     repeats_messages: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        begins="links of {nodes} begin to duplicate messages ({rest})",
+        noun="message duplication",
+        rewords=("twice", "of messages duplicated"),
+    )
 
     share: Share
 

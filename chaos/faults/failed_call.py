@@ -9,6 +9,7 @@ from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 Errno: TypeAlias = Literal["EIO", "ENOSPC", "EDQUOT", "EROFS", "EACCES", "EMFILE", "ENOMEM", "ENOBUFS"]
 
@@ -22,6 +23,7 @@ class FailedCall(Fault, frozen=True):
     effects: ClassVar = ()
     is_momentary: ClassVar = True
     cuts: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="the next call of {nodes} will fail with {rest}")
 
     nodes: Target
     error: Errno = "EIO"  # what the call returns

@@ -4,6 +4,7 @@ from typing import ClassVar
 
 from splitbrain.chaos.node_fault import NodeFault, then_restart_exited
 from splitbrain.cluster.control import Control, Heal
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -18,6 +19,7 @@ class FailedFsync(NodeFault, kw_only=True, frozen=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     takes_down: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="the next fsync of {nodes} will fail")
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(fsync_fails=True)

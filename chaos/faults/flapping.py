@@ -6,6 +6,7 @@ from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Flapping(LinkFault, kw_only=True, frozen=True):
@@ -16,6 +17,11 @@ class Flapping(LinkFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ("loss",)
     is_intermittent: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="flapping links at {nodes}",
+        begins="links of {nodes} begin to go {rest}",
+        link_mark="lossy",
+    )
 
     time_ns: DurationNs
 

@@ -7,12 +7,18 @@ from splitbrain.actors.protocols.raft.messages import ForceQuorum as ForceQuorum
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class ForceQuorum(OperatorStep, kw_only=True, frozen=True):
     """UNSAFE: make `nodes` the only voters. Data that only the others held is lost, even if it was acknowledged."""
 
     asks: ClassVar = (ForceQuorumMessage,)
+    wording: ClassVar = BuiltInWording(
+        title="force quorum at {nodes}",
+        begins="the operator forces a quorum: {detail}",
+        noun="forced quorum",
+    )
 
     nodes: Target  # the servers that remain as the only voters
 

@@ -6,6 +6,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class HalfOpen(Fault, frozen=True):
@@ -14,6 +15,14 @@ class HalfOpen(Fault, frozen=True):
     may_target_clients: ClassVar = True
     effects: ClassVar = ("loss",)
     mutes_nodes: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="{nodes} can't send",
+        begins="all messages from {nodes} are lost; messages to {nodes} still arrive",
+        noun="one-way cut",
+        link_mark="cut",
+        title_has_detail=True,
+        rewords=("hear and are not heard", "can receive, but not send"),
+    )
 
     nodes: Target
 

@@ -6,6 +6,7 @@ from splitbrain.chaos.message_fault import MessageFault
 from splitbrain.cluster.control import Heal
 from splitbrain.cluster.engine.due import Due
 from splitbrain.cluster.engine.in_flight import InFlight
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Hold(MessageFault, kw_only=True, frozen=True):
@@ -15,6 +16,7 @@ class Hold(MessageFault, kw_only=True, frozen=True):
     effects: ClassVar = ("delay",)
     is_on_links: ClassVar = True
     is_intermittent: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="{detail} is held")
 
     def apply(self, in_flight: InFlight, due: Due) -> Heal:
         in_flight.hold(due)

@@ -6,6 +6,7 @@ from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Jitter(LinkFault, kw_only=True, frozen=True):
@@ -13,6 +14,11 @@ class Jitter(LinkFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False
+    wording: ClassVar = BuiltInWording(
+        title="slow links at {nodes}",
+        begins="links of {nodes} begin to delay messages by random times ({rest})",
+        link_mark="slow",
+    )
 
     time_ns: DurationNs
 

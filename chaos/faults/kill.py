@@ -10,6 +10,7 @@ from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.heals import Heals
 from splitbrain.chaos.planned_stop import drain, restart_draining, why_no_drain
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Kill(Fault, frozen=True):
@@ -24,6 +25,7 @@ class Kill(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True
+    wording: ClassVar = BuiltInWording(title="{nodes} killed", begins="{nodes} {is} killed", verb="kill")
 
     nodes: Target
     refuses: bool = True  # false: emulated nodes and programs are silent, as after a crash

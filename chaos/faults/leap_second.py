@@ -23,6 +23,7 @@ class LeapSecond(Fault, frozen=True):
     cuts: ClassVar = False
     delays_work: ClassVar = False
     drifts_clocks: ClassVar = True
+    _outlasts_orders: ClassVar = True
 
     nodes: Target
     by: Literal["step", "smear"] = "step"

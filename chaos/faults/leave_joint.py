@@ -7,12 +7,14 @@ from splitbrain.actors.protocols.raft.messages import LeaveJoint as LeaveJointMe
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class LeaveJoint(OperatorStep, kw_only=True, frozen=True):
     """Let the cluster of `nodes` leave its joint configuration, so that only the new voters decide."""
 
     asks: ClassVar = (LeaveJointMessage,)
+    wording: ClassVar = BuiltInWording(begins="the operator asks to leave the joint configuration")
 
     nodes: Target  # any servers of the cluster that leaves its joint configuration
 

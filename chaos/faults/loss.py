@@ -6,6 +6,7 @@ from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Loss(LinkFault, kw_only=True, frozen=True):
@@ -16,6 +17,12 @@ class Loss(LinkFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ("loss",)
     is_intermittent: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="lossy links at {nodes}",
+        begins="links of {nodes} begin to lose messages ({rest})",
+        noun="message loss",
+        link_mark="lossy",
+    )
 
     share: Share
 

@@ -3,6 +3,7 @@
 from typing import ClassVar
 
 from splitbrain.chaos.node_fault import NodeFault
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -15,6 +16,10 @@ class LostWrites(NodeFault, kw_only=True, frozen=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     loses_saved_data: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        begins="fsync on {nodes} begins to report success without writing",
+        rewords=("fsync lies", "fsync succeeds without writing"),
+    )
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(fsync_lies=True)

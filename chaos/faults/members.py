@@ -7,12 +7,22 @@ from splitbrain.actors.protocols.raft.messages import Reconfigure
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Members(OperatorStep, kw_only=True, frozen=True):
     """Make `voters` the voting members, and `learners` replicas without a vote; all other servers leave."""
 
     asks: ClassVar = (Reconfigure,)
+    # Its nodes are all that get the command, and only the detail has those that it names.
+    wording: ClassVar = BuiltInWording(
+        title="members ({detail})",
+        begins="the operator asks for the configuration: {detail}",
+        noun="membership change",
+        title_has_detail=True,
+        verb="members with the voters",
+        target_key="voters",
+    )
 
     voters: Target
     learners: Target | None = None

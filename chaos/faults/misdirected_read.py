@@ -6,6 +6,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class MisdirectedRead(Fault, frozen=True):
@@ -14,6 +15,10 @@ class MisdirectedRead(Fault, frozen=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     takes_down: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        begins="{nodes} crash{es}, and will read one wrong log entry from the disk",
+        rewords=("one read misdirected", "with one disk read from the wrong place"),
+    )
 
     nodes: Target
 

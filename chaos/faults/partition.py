@@ -11,6 +11,7 @@ from splitbrain.chaos.target_resolver import resolve_apart, split_halves
 from splitbrain.chaos.targets import DRAWN as DRAWN  # releases had it here
 from splitbrain.chaos.targets import REST, is_drawn, is_known
 from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.topology import Topology
 
 SHAPES = ("isolate", "halves", "between", "ring", "bridge")
@@ -37,6 +38,14 @@ class Partition(_KeywordSettings, frozen=True):
     may_target_clients: ClassVar = True
     effects: ClassVar = ("loss",)
     splits_network: ClassVar = True
+    # A partition with sides is described by them, so the title is that of a ring.
+    wording: ClassVar = BuiltInWording(
+        title="partition into a ring",
+        link_mark="cut",
+        verb="partition",
+        target_key="isolate",
+        rewords=("each talks to a majority of its own", "each server reaches a different majority"),
+    )
 
     isolate: Target | None = None
     halves: Halves | None = None

@@ -6,6 +6,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Pause(Fault, frozen=True):
@@ -16,6 +17,12 @@ class Pause(Fault, frozen=True):
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True
     stretches_work: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="{nodes} paused",
+        begins="{nodes} {is} paused",
+        ends="{nodes} resume{s}",
+        verb="pause",
+    )
 
     nodes: Target
 

@@ -6,6 +6,7 @@ from typing import ClassVar, Literal
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.power_cut import PowerCut
 
 
@@ -21,6 +22,7 @@ class PowerLoss(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True
+    wording: ClassVar = BuiltInWording(title="{nodes} lost power", begins="the power of {nodes} fails")
 
     nodes: Target
     lose: Literal["all", "part"] = "all"  # which unsynced writes a real server loses; part: random blocks of 4 KiB

@@ -3,6 +3,7 @@
 from typing import ClassVar
 
 from splitbrain.chaos.node_fault import NodeFault
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -11,6 +12,7 @@ class ReadOnly(NodeFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ()
     cuts: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="the disk of {nodes} becomes read-only")
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(no_writes=True)

@@ -7,6 +7,7 @@ from splitbrain.actors.settings import Target
 from splitbrain.actors.zones import failure_domains
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
 from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.topology import Topology
 
 
@@ -16,6 +17,13 @@ class RegionCut(Fault, frozen=True):
     may_target_clients: ClassVar = True
     effects: ClassVar = ("loss",)
     splits_network: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="{places} cut off",
+        link_mark="cut",
+        marks_nodes=False,
+        title_has_detail=True,
+        rewords=(" alone", " cut off"),
+    )
 
     region: Target
 

@@ -7,6 +7,7 @@ from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.targets import region_mates
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class RegionOutage(Fault, frozen=True):
@@ -15,6 +16,11 @@ class RegionOutage(Fault, frozen=True):
     effects: ClassVar = ("restart",)
     stops: ClassVar = True
     takes_down: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="{places} down",
+        begins="{nodes} crash{es} in a region outage",
+        title_has_detail=True,
+    )
 
     region: Target
     whole: bool = True  # false: crash only the servers that `region` selects, as with defaults 1

@@ -7,12 +7,21 @@ from splitbrain.actors.settings import Target
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.fault import Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class RemoveNode(ClusterFault, kw_only=True, frozen=True):
     """Let `nodes` leave. If the step has an end, they join again then."""
 
     takes_down: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="remove {nodes}",
+        begins="the operator asks {nodes} to leave",
+        ends="the operator asks {nodes} to join again",
+        noun="removal",
+        title_has_detail=True,
+        verb="remove",
+    )
 
     nodes: Target  # the servers that leave the cluster
 

@@ -6,6 +6,7 @@ from splitbrain.actors.settings import DurationNs, Share
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.chaos.words import share_words, time_words
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Reorder(LinkFault, kw_only=True, frozen=True):
@@ -13,6 +14,12 @@ class Reorder(LinkFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False
+    wording: ClassVar = BuiltInWording(
+        begins="links of {nodes} begin to reorder messages ({rest})",
+        noun="message reordering",
+        link_mark="slow",
+        rewords=(", overtaken", ", so out of order"),
+    )
 
     share: Share
     time_ns: DurationNs

@@ -9,6 +9,7 @@ from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Injected, NobodyToHit, Resolve
 from splitbrain.chaos.operator_step import OperatorStep
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Repair(OperatorStep, kw_only=True, frozen=True):
@@ -21,6 +22,11 @@ class Repair(OperatorStep, kw_only=True, frozen=True):
 
     asks: ClassVar = (StartRepair,)
     _goes_to_targets: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="repair at {nodes}",
+        begins="the operator starts a repair on {nodes}",
+        title_has_detail=True,
+    )
 
     nodes: Target  # the servers that each run a repair, all at once
 

@@ -1,15 +1,27 @@
 """Replace node: a server from outside the cluster replaces a member."""
 
+from typing import ClassVar
+
 from splitbrain.actors.operator import ChangeMembers
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.cluster_fault import ClusterFault
 from splitbrain.chaos.fault import NobodyToHit, Resolve
 from splitbrain.chaos.target_resolver import resolve_apart
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class ReplaceNode(ClusterFault, kw_only=True, frozen=True):
     """Replace `nodes` with the same number of servers, `by`. If the step has an end, they change back then."""
+
+    # Among the nodes of its record, those that leave come first.
+    wording: ClassVar = BuiltInWording(
+        title="replace {first_half} by {second_half}",
+        begins="the operator asks to have {detail}",
+        noun="replacement",
+        title_has_detail=True,
+        verb="replace",
+    )
 
     nodes: Target
     by: Target

@@ -9,6 +9,7 @@ from splitbrain.actors.settings import Target
 from splitbrain.actors.workload import Call
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Request(Fault, kw_only=True, frozen=True):
@@ -19,6 +20,7 @@ class Request(Fault, kw_only=True, frozen=True):
     cuts: ClassVar = False
     delays_work: ClassVar = False
     loses_requests: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="{nodes} calls {detail}")
 
     to: Target  # the server to call, from its own region if that has a client
     function: str  # the function to call

@@ -7,6 +7,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import MS, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control, Heal
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Restart(Fault, frozen=True):
@@ -17,6 +18,7 @@ class Restart(Fault, frozen=True):
     takes_down: ClassVar = True
     ends_with_its_moves: ClassVar = True
     is_plain_outage: ClassVar = True
+    wording: ClassVar = BuiltInWording(title="{nodes} restarted", begins="{nodes} crash{es}", verb="restart")
 
     nodes: Target
     down_ns: DurationNs = 100 * MS

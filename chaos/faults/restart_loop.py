@@ -9,6 +9,7 @@ from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.heals import Heals, until_may_go_down, until_up
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class RestartLoop(Fault, frozen=True):
@@ -18,6 +19,7 @@ class RestartLoop(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     keeps_restarting: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="{nodes} begin{s} to crash and restart repeatedly ({rest})")
 
     nodes: Target
     up_ns: DurationNs = 500 * MS

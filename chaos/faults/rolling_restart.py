@@ -11,6 +11,7 @@ from splitbrain.chaos.heals import Heals
 from splitbrain.chaos.planned_stop import restart_draining
 from splitbrain.chaos.rollout import Rollout
 from splitbrain.cluster.control import Control, Heal
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class RollingRestart(Rollout, frozen=True):
@@ -23,6 +24,7 @@ class RollingRestart(Rollout, frozen=True):
     effects: ClassVar = ("restart",)
     stops: ClassVar = True
     ends_with_its_moves: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="a rolling restart of {nodes} begins")
 
     nodes: Target
     down_ns: DurationNs = 500 * MS

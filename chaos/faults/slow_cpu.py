@@ -5,6 +5,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.node_fault import NodeFault
 from splitbrain.chaos.words import time_words
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -15,6 +16,8 @@ class SlowCpu(NodeFault, kw_only=True, frozen=True):
     cuts: ClassVar = False
     loses_requests: ClassVar = False
     stretches_work: ClassVar = True
+    _outlasts_orders: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="the CPU of {nodes} becomes slow ({rest})")
 
     time_ns: DurationNs
 

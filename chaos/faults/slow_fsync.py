@@ -7,6 +7,7 @@ from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.words import random_time_words
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.distributions import RandomDurationNs
 
 
@@ -16,6 +17,7 @@ class SlowFsync(Fault, frozen=True):
     effects: ClassVar = ()
     cuts: ClassVar = False
     loses_requests: ClassVar = False
+    wording: ClassVar = BuiltInWording(begins="fsync on {nodes} becomes slow ({rest})")
 
     nodes: Target
     time_ns: RandomDurationNs

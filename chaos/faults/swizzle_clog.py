@@ -11,6 +11,7 @@ from splitbrain.actors.settings import MS, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.heals import Heals
 from splitbrain.cluster.control import Control, LinkRule
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class SwizzleClog(Fault, frozen=True):
@@ -18,6 +19,10 @@ class SwizzleClog(Fault, frozen=True):
 
     may_target_clients: ClassVar = True
     effects: ClassVar = ("loss",)
+    wording: ClassVar = BuiltInWording(
+        begins="the network begins to cut off and reconnect {nodes}, one by one",
+        link_mark="lossy",
+    )
 
     nodes: Target
     time_ns: DurationNs = 200 * MS

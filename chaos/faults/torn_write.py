@@ -3,6 +3,7 @@
 from typing import ClassVar
 
 from splitbrain.chaos.node_fault import NodeFault
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -12,6 +13,7 @@ class TornWrite(NodeFault, kw_only=True, frozen=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     takes_down: ClassVar = True
+    wording: ClassVar = BuiltInWording(begins="the next disk write of {nodes} will be torn")
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(tears_write=True)

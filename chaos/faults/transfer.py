@@ -8,12 +8,22 @@ from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import NobodyToHit
 from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Transfer(OperatorStep, kw_only=True, frozen=True):
     """Let the leader hand leadership over to one server, `to`."""
 
     asks: ClassVar = (TransferLeadership,)
+    # Its nodes are all that get the command, and only the detail has those that it names.
+    wording: ClassVar = BuiltInWording(
+        title="transfer {detail}",
+        begins="the operator asks to transfer leadership {detail}",
+        noun="leadership transfer",
+        title_has_detail=True,
+        verb="transfer to",
+        target_key="to",
+    )
 
     to: Target
 

@@ -8,6 +8,7 @@ from splitbrain.actors.settings import MS, DurationNs, Target
 from splitbrain.chaos.fault import Injected, Resolve
 from splitbrain.chaos.rollout import Rollout, roll_out
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -22,6 +23,8 @@ class Upgrade(Rollout, kw_only=True, frozen=True):
     effects: ClassVar = ()
     stops: ClassVar = True
     stays: ClassVar = True
+    _outlasts_orders: ClassVar = True
+    wording: ClassVar = BuiltInWording(verb="upgrade")
 
     nodes: Target
     to: int

@@ -6,6 +6,7 @@ from typing import ClassVar
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Wipe(Fault, frozen=True):
@@ -16,6 +17,12 @@ class Wipe(Fault, frozen=True):
     takes_down: ClassVar = True
     loses_saved_data: ClassVar = True
     is_plain_outage: ClassVar = True
+    wording: ClassVar = BuiltInWording(
+        title="{nodes} wiped",
+        begins="{nodes} crash{es} and lose{s} all data on the disk",
+        noun="disk wipe",
+        verb="wipe",
+    )
 
     nodes: Target
 

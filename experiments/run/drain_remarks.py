@@ -6,7 +6,6 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import NodeDrained, NodeDraining, NodeReady, NodeStarted, NodeStopped
 from splitbrain.experiments.measure.recording import Recording, of_kinds
-from splitbrain.experiments.measure.recording.recording import ROLLOUTS
 from splitbrain.experiments.results.overview.formatting import seconds
 
 
@@ -28,7 +27,7 @@ def drain_remarks(run: Recording) -> Iterator[str]:
                 awaited_ns[seen.node] = seen.time_ns
             case NodeReady() if since_ns := awaited_ns.pop(seen.node, None):
                 usual_ns = max(usual_ns, 2 * (seen.time_ns - since_ns))
-    for rollout in (fault for fault in run.faults if fault.fault in ROLLOUTS):
+    for rollout in (fault for fault in run.faults if fault.traits.is_rollout):
         end_ns = run.fault_end_ns(rollout)
         for node in rollout.nodes:
             if (since_ns := awaited_ns.get(node)) and rollout.injected_ns < since_ns < end_ns - usual_ns:

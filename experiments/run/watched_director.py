@@ -16,7 +16,6 @@ from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.director import Crashes, Director
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.measure.recording.fault_details import shown_detail
 from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
 
 if TYPE_CHECKING:
@@ -169,6 +168,8 @@ class WatchedDirector(Director):
 
     def tell(self, now_ns: int) -> ClusterSnapshot:
         """The state of the cluster now."""
+        from splitbrain.experiments.measure.recording.fault_details import shown_detail  # lazy: only for live views
+
         servers = self._topology.servers
         states: dict[str, int] = {}
         for node in servers:

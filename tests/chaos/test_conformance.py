@@ -18,7 +18,7 @@ def judged(outcomes: list[Outcome], fabric: str) -> None:
 def test_every_fault_has_its_line_in_the_table():
     """But for an operator's steps, which take a system that obeys: `test_operator_steps` measures them."""
     expected = [name for name in SIMULATED_FAULTS if not issubclass(FAULTS[name], OperatorStep)]
-    assert sorted(names(CASES)) == sorted(expected)
+    assert sorted(names(CASES)) == sorted(expected), "give each fault a Case in benchmarks/fault_effects.py"
 
 
 @pytest.mark.parametrize("group", [ALONE, PROCESS, LOAD], ids=["alone", "process", "load"])

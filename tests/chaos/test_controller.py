@@ -14,6 +14,7 @@ from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.cluster.control import Control
+from splitbrain.cluster.fault_description import Action
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, FaultSkipped, NodeStopped
 
 NAMES = st.sets(st.sampled_from(("n1", "n2", "n3", "n4", "n5")), min_size=1).map(sorted).map(tuple)
@@ -40,7 +41,8 @@ def test_a_wiped_disk_stays_wiped_whatever_befalls_it_then():
 def test_a_fault_begins_at_its_time_and_ends_after_its_length():
     stage = Stage(step(crash("n2"), at=10, for_=3)).until(60)
     assert stage.pulled() == [(10, "stop", (1,)), (13, "start", (1,))]
-    assert stage.told(FaultInjected) == [(10, FaultInjected(0, "crash", 10 * SECOND, (1,), "n2", links=(), key="0"))]
+    injected = FaultInjected(0, "crash", 10 * SECOND, (1,), "n2", links=(), key="0", actions=(Action("crash", (1,)),))
+    assert stage.told(FaultInjected) == [(10, injected)]
     assert stage.told(FaultHealed) == [(13, FaultHealed(0))]
 
 

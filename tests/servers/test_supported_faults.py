@@ -4,8 +4,11 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain.actors.real import faults
+from splitbrain.actors.real.etcd import Etcd
+from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import every_step
+from splitbrain.chaos.tolerance import Tolerance
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec.load import load_spec
 
@@ -20,7 +23,9 @@ def written(folder, chaos, system="etcd"):
 
 
 def test_each_fault_is_supported_or_has_a_reason():
-    assert sorted((*faults.SUPPORTED, *faults.REASONS)) == sorted(FAULTS)
+    listed = [*faults.SUPPORTED, *faults.REASONS]
+    assert sorted(listed) == sorted(name for name in FAULTS if not FAULTS[name].acts_like), "declare `acts_like`"
+    assert {like for kind in FAULTS.values() for like in kind.acts_like} <= set(listed)
     assert faults.DIFFERENCES.keys() <= set(faults.SUPPORTED)
 
 
@@ -61,3 +66,13 @@ def test_validate_names_what_a_mix_leaves_out(tmp_path):
     said = splitbrain("validate", written(tmp_path, "{mixes: [disk-trouble], beyond_fault_model: true}"))
     left_out = "left out torn_write, disk_full, read_only, lost_writes, bit_rot, misdirected_read"
     assert left_out in " ".join((said.out + said.err).split())
+
+
+@pytest.mark.parametrize(("like", "is_refused"), [("delay", False), ("slow_cpu", True)])
+def test_a_new_fault_shares_the_support_of_those_that_it_acts_like(monkeypatch, like, is_refused):
+    class New(Fault, frozen=True):
+        acts_like = ("loss", like)
+
+    monkeypatch.setitem(FAULTS, "new", New)
+    reason = Tolerance(Etcd, None).why_unsupported("new")
+    assert reason == (faults.REASONS[like] if is_refused else None)

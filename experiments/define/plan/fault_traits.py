@@ -8,6 +8,7 @@ import msgspec
 
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.rollout import Rollout
 from splitbrain.chaos.schedule import every_step
 from splitbrain.chaos.user_fault import USER_TRAITS, load
 from splitbrain.experiments.define.plan.plan import Plan
@@ -24,7 +25,8 @@ def traits_of(kind: type[Fault]) -> FaultTraits:
     """The traits of a built-in fault."""
     inherited = {name: bool(getattr(kind, name)) for name in INHERITED}
     declared = _declared(kind, FaultTraits.__struct_fields__)
-    return FaultTraits(**declared | inherited | {"is_command": bool(kind.asks)})
+    derived = {"is_command": bool(kind.asks), "is_rollout": issubclass(kind, Rollout)}
+    return FaultTraits(**declared | inherited | derived)
 
 
 def user_traits_of(kind: type[Fault]) -> FaultTraits:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from splitbrain.actors.programs.faults import CLOCK_FAULTS
 from splitbrain.actors.programs.process import Clock
 from splitbrain.chaos.schedule import every_step
+from splitbrain.chaos.tolerance import faults_like
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.failures import CannotStep
 from splitbrain.experiments.define.plan.abilities import kind_of
@@ -57,7 +58,8 @@ def on_best_clock(plan: Plan, run: Callable[[Plan, str | None], T]) -> T:
 
     Raises: CannotStep if the plan has clock faults or an order, and virtual time fails.
     """
-    clock_faults = [step.fault for step in every_step(plan.chaos) if step.fault in CLOCK_FAULTS]
+    faults = [step.fault for step in every_step(plan.chaos) if step.fault]
+    clock_faults = [fault for fault in faults if not {fault, *faults_like(fault)}.isdisjoint(CLOCK_FAULTS)]
     if FABRIC_TABLE[plan.fabric].is_real_time and not clock_faults:
         return run(with_clock(plan, "real"), None)
     try:

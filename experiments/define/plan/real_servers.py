@@ -6,6 +6,7 @@ from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.conditions import log_pattern
 from splitbrain.chaos.fault import Fault
+from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import every_step
 from splitbrain.chaos.user_fault import acts_like, fault_named
 from splitbrain.cluster.failures import FabricError
@@ -30,11 +31,12 @@ def log_patterns(plan: Plan) -> tuple[str, ...]:
 
 
 def plan_faults(plan: Plan) -> tuple[str, ...]:
-    """The names of the faults that a plan's schedule may inject, and of those whose hooks the user's faults need."""
+    """The names of the faults that a plan's schedule may inject, and of those whose hooks these need."""
     names = [step.fault for step in every_step(plan.chaos) if step.fault]
     names += ["slow_fsync" for step in every_step(plan.chaos) if step.during == "sync"]  # it holds the sync
-    if (own := [name for name in names if ":" in name]) and has_real_servers(plan):
-        names += [like for name in own for like in acts_like(stand_in(plan, name, Fault) or fault_named(name))]
+    if has_real_servers(plan):
+        kinds = [stand_in(plan, name, Fault) or fault_named(name) for name in names if ":" in name or name in FAULTS]
+        names += [like for kind in kinds for like in acts_like(kind)]
     return tuple(dict.fromkeys(names))
 
 

@@ -18,6 +18,7 @@ class FaultTraits(msgspec.Struct, frozen=True, kw_only=True):
     stays: bool = False
     cuts: bool = True
     is_command: bool = False  # whether it sends the servers an operator's request
+    is_rollout: bool = False  # whether it restarts servers one by one
     is_on_links: bool = False
     is_intermittent: bool = False
     is_plain_outage: bool = False
@@ -48,7 +49,7 @@ _RELEASED = {
     ("buggify",): _known(cuts=False),
     ("clock_drift",): _known(drifts_clocks=True, stretches_work=True, cuts=False),
     ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync"): _known(delays_work=False, cuts=False),
-    ("configure", "upgrade"): _known(stops=True, stays=True),
+    ("configure", "upgrade"): _known(stops=True, stays=True, is_rollout=True),
     ("crash", "restart"): _known(stops=True, takes_down=True, is_plain_outage=True),
     ("delay", "jitter", "reorder"): _known(is_on_links=True, loses_requests=False),
     ("disk_full", "hot_key", "less_memory", "read_only", "retry_storm", "slow_client", "surge"): _known(cuts=False),
@@ -64,7 +65,7 @@ _RELEASED = {
     ("remove_node",): _known(takes_down=True, stays=True, is_command=True, cuts=False),
     ("replace_node",): _known(stays=True, is_command=True, cuts=False),
     ("restart_loop",): _known(stops=True, takes_down=True, keeps_restarting=True),
-    ("rolling_restart",): _known(stops=True),
+    ("rolling_restart",): _known(stops=True, is_rollout=True),
     ("slow_cpu",): _known(stretches_work=True, loses_requests=False, cuts=False),
     ("slow_fsync",): _known(loses_requests=False, cuts=False),
     ("wipe",): _known(stops=True, takes_down=True, is_plain_outage=True, loses_saved_data=True),

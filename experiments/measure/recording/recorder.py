@@ -234,6 +234,8 @@ def fault_record(
         split=sides_of_links(item.links or (), item.nodes, topology) if item.fault == "partition" else None,
         injection_took_ns=_took_ns(item, injected_ns),
         heal_took_ns=heal_took_ns,
+        actions=item.actions,
+        wording=item.wording,
     )
 
 

@@ -12,6 +12,7 @@ from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone
+from splitbrain.cluster.fault_description import Action, Wording
 from splitbrain.cluster.journal import (
     Deployed,
     DiskSynced,
@@ -59,6 +60,8 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     troubles: tuple[LinkTrouble, ...] = ()  # as in `FaultHealed`
     injection_took_ns: int = 0  # until `injected_ns`; 0 in the simulator, and in the runs of earlier releases
     heal_took_ns: int = 0  # until `healed_ns`, likewise
+    actions: tuple[Action, ...] | None = None  # what its injection did; None in the runs of earlier releases
+    wording: Wording | None = None  # of a user's fault; views call `wording_of`, which covers all faults
 
     @property
     def traits(self) -> FaultTraits:
@@ -208,7 +211,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
 
     def restarted_by(self, fault: FaultRecord) -> tuple[NodeId, ...] | None:
         """The servers of a rollout whose turn came before its end; None for any other fault."""
-        if fault.fault not in ROLLOUTS:
+        if not fault.traits.is_rollout:
             return None
         stops, end_ns = of_kinds(self.events, NodeStopped), self.fault_end_ns(fault)
         stopped = {stop.node for stop in stops if fault.earliest_ns <= stop.time_ns <= end_ns}
@@ -222,9 +225,6 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         starts = (start.time_ns for start in of_kinds(self.events, NodeStarted) if start.node in fault.nodes)
         return max([end_ns if end_ns < self.asked_until_ns else fault.injected_ns, *starts])
 
-
-ROLLOUTS = ("rolling_restart", "upgrade", "configure")
-"""The faults that restart servers one by one."""
 
 TRACED: frozenset[type[Event]] = frozenset((ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed))
 """Events that only traces use; `experiments.views.exporters.spans` reads them from the journal."""

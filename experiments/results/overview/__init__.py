@@ -17,6 +17,7 @@ expectations.py   an expectation in words (measured.py: what it measured; claim_
 caveats.py        notes on what a metric leaves out
 formatting.py     durations, sizes and the values of metrics as text
 strips.py         the faults, the users and the leader over time (user_strips.py: the lines of the users)
+fault_words.py    a fault's title (default_wording.py: that of a fault which declares none)
 fault_bars.py     the bars of faults in a timeline (command_records.py: what a summary keeps of commands)
 users.py          what a summary keeps of the table of users (stored.py: adds it to the runs of earlier releases)
 """

@@ -1,35 +1,27 @@
 """A recorded fault in a few words."""
 
-from collections.abc import Collection, Sequence
+import re
+from collections.abc import Collection, Mapping, Sequence
 
 from splitbrain.actors.message import NodeId
+from splitbrain.cluster.fault_description import Wording
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord, Recording
-from splitbrain.experiments.measure.recording.fault_details import shown_detail
-from splitbrain.experiments.text.node_ranges import with_ranges
+from splitbrain.experiments.measure.recording.fault_details import plain_detail
+from splitbrain.experiments.text.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.text.plurals import counted
 
 NAMED = 3  # more nodes or regions than this are counted
-TITLES = {
-    "add_node": "add {}",
-    "bandwidth": "slow links at {}",
-    "bursty_loss": "lossy links at {}",
-    "crash": "{} crashed",
-    "delay": "slow links at {}",
-    "flapping": "flapping links at {}",
-    "force_quorum": "force quorum at {}",
-    "half_open": "{} can't send",
-    "jitter": "slow links at {}",
-    "kill": "{} killed",
-    "loss": "lossy links at {}",
-    "pause": "{} paused",
-    "power_loss": "{} lost power",
-    "remove_node": "remove {}",
-    "repair": "repair at {}",
-    "restart": "{} restarted",
-    "wipe": "{} wiped",
-}
-"""Any other fault is called by its kind."""
+PLACEHOLDER = re.compile(r"\{(\w+)\}")
+
+
+def wording_of(fault: FaultRecord, topology: Topology) -> Wording:
+    """What a fault declares, completed by what it did. A user's is in its record, and a built-in one's in its class."""
+    # imported here: a run without faults needs neither
+    from splitbrain.chaos.user_fault import built_in_wording
+    from splitbrain.experiments.results.overview.default_wording import with_defaults
+
+    return with_defaults(fault.wording or built_in_wording(fault.fault), fault, topology)
 
 
 def fault_title(fault: FaultRecord, run: Recording) -> str:
@@ -37,28 +29,36 @@ def fault_title(fault: FaultRecord, run: Recording) -> str:
     topology = run.topology
     if fault.sides:
         return _partition_title(fault, topology)
-    if fault.fault == "partition":
-        return "partition into a ring"
-    if fault.fault == "region_cut":
-        return f"{_places_text(fault.nodes, topology)} cut off"
-    if fault.fault == "region_outage":
-        return f"{_places_text(fault.nodes, topology)} down"
+    title = wording_of(fault, topology).title
+    if title and (fault.nodes or "{nodes}" not in title):
+        return filled(title, fault, _title_values(fault, topology))
     kind = fault.fault.rpartition(":")[2].replace("_", " ")
-    if fault.fault == "replace_node":
-        half = len(fault.nodes) // 2  # those that leave come first
-        return f"replace {nodes_text(fault.nodes[:half], topology)} by {nodes_text(fault.nodes[half:], topology)}"
-    # The nodes of these two are all that get the command, and only the detail has those that it names.
-    if fault.fault == "members":
-        return f"members ({shown_detail(fault)})"
-    if fault.fault == "transfer":
-        return f"transfer {shown_detail(fault)}"
-    if not fault.nodes or (fault.traits.is_command and fault.fault not in TITLES):
+    if not fault.nodes or fault.traits.is_command:
         return kind
     restarted = run.restarted_by(fault)
     if restarted is not None and restarted != fault.nodes:  # a rollout that did not reach all its servers
         return f"{kind} at {len(restarted)} of {counted(len(fault.nodes), 'server')}"
-    nodes = nodes_text(fault.nodes, topology)
-    return TITLES[fault.fault].format(nodes) if fault.fault in TITLES else f"{kind} at {nodes}"
+    return f"{kind} at {nodes_text(fault.nodes, topology)}"
+
+
+def filled(text: str, fault: FaultRecord, values: Mapping[str, str]) -> str:
+    """A text of a `Wording` with these values, and verbs that agree with the fault's nodes. Other braces stay."""
+    verbs = {"s": "s", "es": "es", "is": "is"} if len(fault.nodes) == 1 else {"s": "", "es": "", "is": "are"}
+    known = {**values, **verbs}
+    return PLACEHOLDER.sub(lambda match: known.get(match[1], match[0]), text)
+
+
+def _title_values(fault: FaultRecord, topology: Topology) -> dict[str, str]:
+    detail, half = plain_detail(fault.fault, fault.detail), len(fault.nodes) // 2
+    rest = detail.removeprefix(f"{topology.names(fault.nodes)} ")
+    return {
+        "nodes": nodes_text(fault.nodes, topology),
+        "first_half": nodes_text(fault.nodes[:half], topology),
+        "second_half": nodes_text(fault.nodes[half:], topology),
+        "places": places_text(fault.nodes, topology),
+        "detail": with_ranges(short_lists(detail)),
+        "rest": with_ranges(short_lists(rest)),
+    }
 
 
 def sides_of(fault: FaultRecord, topology: Topology) -> list[list[NodeId]]:
@@ -105,7 +105,7 @@ def cut_off(fault: FaultRecord, topology: Topology) -> list[NodeId]:
     return [node for side in sides[:-1] for node in side]
 
 
-def _places_text(nodes: Collection[NodeId], topology: Topology) -> str:
+def places_text(nodes: Collection[NodeId], topology: Topology) -> str:
     """The zones or regions of some nodes. All the zones of a region that has several go by its name."""
     places = dict.fromkeys(topology.regions[node] for node in nodes)
     for region in dict.fromkeys(topology.zones.values()):
@@ -126,11 +126,11 @@ def nodes_text(nodes: Collection[NodeId], topology: Topology) -> str:
     servers = [node for node in nodes if node in topology.servers]
     are_whole_regions = len(nodes) == sum(region in regions for region in topology.regions)
     if not servers:
-        return "clients" if len(nodes) == len(topology.clients) else f"clients in {_places_text(nodes, topology)}"
+        return "clients" if len(nodes) == len(topology.clients) else f"clients in {places_text(nodes, topology)}"
     if len(servers) == len(topology.servers) > 1:
         return "all servers"
     if are_whole_regions and len(servers) < len(nodes):
-        return _places_text(nodes, topology)
+        return places_text(nodes, topology)
     names = with_ranges(topology.names(servers)).split(",")
     return ", ".join(names) if len(names) <= NAMED else counted(len(servers), "server")
 

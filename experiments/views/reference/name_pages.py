@@ -1,10 +1,10 @@
 """The reference pages of built-in names: checkers, faults, mutants, experiments, and the glossary."""
 
-from splitbrain.actors.real.faults import CLOCK_FAULTS, ONLY_VIRTUAL
+from splitbrain.actors.real.faults import CLOCK_FAULTS, DRIFT, ONLY_VIRTUAL
 from splitbrain.actors.real.server import RealServer
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.tolerance import may_support
+from splitbrain.chaos.tolerance import faults_like, may_support
 from splitbrain.chaos.zoo import FACTS, MUTANTS
 from splitbrain.chaos.zoo.needs import NEEDS
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
@@ -81,11 +81,13 @@ def faults_md() -> str:
 def _real_systems(fault: str) -> str:
     """The real systems that support a fault: all, none, or their names."""
     real = {name: kind for name, kind in SYSTEMS.items() if issubclass(kind, RealServer)}
-    supporting = [name for name, kind in real.items() if may_support(kind, fault)]
-    if fault in CLOCK_FAULTS:
-        return "with `clock: virtual`, or with libfaketime, but not `etcd`"
-    if fault in ("clock_drift", *ONLY_VIRTUAL):
+    needed = set(faults_like(fault) or [fault])
+    only_virtual = needed.intersection((*ONLY_VIRTUAL, DRIFT))
+    supporting = [name for name, kind in real.items() if all(may_support(kind, like) for like in needed - only_virtual)]
+    if supporting and only_virtual:
         return "with `clock: virtual`"
+    if supporting and not needed.isdisjoint(CLOCK_FAULTS):
+        return "with `clock: virtual`, or with libfaketime, but not `etcd`"
     return "all" if len(supporting) == len(real) else code_list(supporting) or "none"
 
 

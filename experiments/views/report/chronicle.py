@@ -21,14 +21,13 @@ from splitbrain.experiments.results.overview.fault_words import (
     fault_title,
     listed,
     nodes_text,
+    wording_of,
 )
 from splitbrain.experiments.text.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report.lanes import absences
 
 LISTED = 6  # more events of one kind between two lines on faults share one line
-
-NAMED_IN_TITLE = ("add_node", "members", "remove_node", "repair", "replace_node", "transfer")  # commands
 
 
 class Line(NamedTuple):
@@ -84,7 +83,7 @@ def _detail(fault: FaultRecord, topology: Topology) -> str:
     """The part of a fault's description that its title lacks."""
     if fault.sides:
         return shown_detail(fault) if fault.sides.others else ""
-    if fault.fault in ("region_cut", "region_outage", "half_open", *NAMED_IN_TITLE):
+    if wording_of(fault, topology).title_has_detail:
         return ""
     names = "" if fault.traits.is_command else topology.names(fault.nodes)
     return with_ranges(short_lists(plain_detail(fault.fault, fault.detail).removeprefix(names).strip()))

@@ -4,11 +4,12 @@ import pytest
 from support.command import SMALL
 
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.compat.fault_words import BEGINS, ENDS, NOUNS
 from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.measure.recording import FaultRecord
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.tools.search.counterexample.fault_words import BEGINS, ENDS, NOUNS, beginning, ending
+from splitbrain.experiments.tools.search.counterexample.fault_words import beginning, ending
 
 TOPOLOGY = topology_of(plan_of(parse(SMALL, "small.yaml").plain()))
 

@@ -6,12 +6,14 @@ import pytest
 
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.experiments.measure.recording.fault_details import PLAIN, shown_detail
+from splitbrain.compat.fault_words import PLAIN
+from splitbrain.experiments.measure.recording.fault_details import shown_detail
 
 
 @pytest.mark.parametrize("fault", PLAIN)
 def test_each_replaced_phrase_is_one_that_its_fault_records(fault: str) -> None:
-    assert PLAIN[fault][0] in inspect.getsource(inspect.getmodule(FAULTS[fault]))
+    source = inspect.getsource(inspect.getmodule(FAULTS[fault]))
+    assert any(PLAIN[fault][0] in line for line in source.splitlines() if "rewords=" not in line and "return " in line)
 
 
 def test_a_table_shows_plain_words_and_ranges() -> None:

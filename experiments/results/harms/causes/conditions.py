@@ -9,9 +9,8 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.events import ProcessExited, ProcessRestarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.state.consistency import Level
-from splitbrain.chaos.schedule import every_step, fault_of
+from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
-from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.measure.recording.span import Span
@@ -132,22 +131,22 @@ def _of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Span, Conditi
     for server, span in starts_of(plan, recording):
         yield span, Condition(starting=frozenset({server}))
     for fault in recording.faults:
-        span = Span(fault.injected_ns, max(fault.injected_ns, recording.fault_end_ns(fault)))
-        if fault.fault in ("disk_full", "read_only"):
-            yield span, Condition(stalled=frozenset(fault.nodes))
-        elif fault.fault == "slow_fsync":
-            sync_ns = _sync_ns(plan, fault)
-            if sync_ns < STALL_NS:
-                continue
-            stalled = frozenset(node for node in fault.nodes if sync_ns >= _patience_ns(recording, node, span))
+        yield from _stalls(plan, recording, fault)
+
+
+def _stalls(plan: Plan, recording: Recording, fault: FaultRecord) -> Iterator[tuple[Span, Condition]]:
+    """The disks that a fault kept from finishing any write."""
+    from splitbrain.experiments.results.harms.causes.old_actions import disk_actions  # lazy: only for faults
+
+    span = Span(fault.injected_ns, max(fault.injected_ns, recording.fault_end_ns(fault)))
+    actions = disk_actions(fault, every_step(plan.chaos)) if fault.actions is None else fault.actions
+    for action in actions:
+        if action.kind == "block_writes":
+            yield span, Condition(stalled=frozenset(action.nodes))
+        elif action.kind == "slow_syncs" and action.time_ns >= STALL_NS:
+            stalled = frozenset(node for node in action.nodes if action.time_ns >= _patience_ns(recording, node, span))
             # A heal does not shorten the sync that is under way.
-            yield Span(span.begin_ns, max(span.end_ns, span.begin_ns + sync_ns)), Condition(stalled=stalled)
-
-
-def _sync_ns(plan: Plan, fault: FaultRecord) -> int:
-    """How long a `slow_fsync` delays a sync; the least, if it may be one of several steps."""
-    steps = (step for step in every_step(plan.chaos) if (step.fault, step.label) == (fault.fault, fault.step))
-    return min((median_ns(getattr(fault_of(step), "time_ns", 0)) for step in steps), default=0)
+            yield Span(span.begin_ns, max(span.end_ns, span.begin_ns + action.time_ns)), Condition(stalled=stalled)
 
 
 def _patience_ns(recording: Recording, node: NodeId, fault: Span) -> int:

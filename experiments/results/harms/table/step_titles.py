@@ -12,28 +12,12 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from splitbrain.chaos.schedule import Step
+from splitbrain.chaos.user_fault import built_in_wording
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.harms.cells.matching import Match, RunRow, steps_by_key
 from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, spaced
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import LOAD_CHANGE, InjectedStep
-
-TARGET_KEYS = {"members": "voters", "partition": "isolate", "transfer": "to"}  # whom a fault hits, if not `nodes`
-BEFORE_TARGET = {
-    "add_node": "add",
-    "crash": "crash",
-    "kill": "kill",
-    "members": "members with the voters",
-    "partition": "partition",
-    "pause": "pause",
-    "remove_node": "remove",
-    "replace_node": "replace",
-    "restart": "restart",
-    "transfer": "transfer to",
-    "upgrade": "upgrade",
-    "wipe": "wipe",
-}
-"""By fault, the words before its written target. The others are nouns: `slow fsync at leader`."""
 
 Value = TypeVar("Value")
 
@@ -146,7 +130,7 @@ def _written_title(steps: Sequence[Step | None], fault_titles: Sequence[str]) ->
     targets = [_written_target(step) for step in steps]
     if not all(targets):
         return _listed_once(fault_titles, "or") or kind
-    return spaced(BEFORE_TARGET.get(fault, f"{kind} at"), _listed_once(targets, "or"))
+    return spaced(built_in_wording(fault).verb or f"{kind} at", _listed_once(targets, "or"))
 
 
 def _if_all_same(values: Iterable[Value]) -> Value | None:
@@ -168,8 +152,7 @@ def _written_target(step: Step | None) -> str:
     """Whom a step hits, as the file has it: `leader`, `n1 and n2`, `the servers hit by reboot`."""
     if step is None or not isinstance(step.settings, dict):
         return ""
-    key = TARGET_KEYS.get(step.fault or "", "nodes")
-    target = step.settings.get(key)
+    target = step.settings.get(built_in_wording(step.fault or "").target_key)
     if not target:
         return ""
     text = some(list(map(str, target))) if isinstance(target, list | tuple) else str(target)

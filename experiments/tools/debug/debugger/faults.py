@@ -5,6 +5,7 @@ import msgspec
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.chaos.fault_groups import PLAIN_CRASHES
+from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.topology import Topology
@@ -21,11 +22,6 @@ OF_ORDERS = {
     "wait": "{time_ms:g} ms pass",
 }
 """The actions of an order that run no handler -> the sentence of their step."""
-OUTLASTING = frozenset(
-    """buggify clock_drift clock_freeze clock_jump clock_strobe clock_sync configure disk_full failed_fsync leap_second
-    less_memory lost_writes read_only torn_write upgrade""".split()  # noqa: SIM905
-)
-"""The faults whose effects no order replaces."""
 HANDOVER = "from here on, an order chooses each step"
 
 
@@ -62,7 +58,8 @@ class FaultLog:
     def end_spans(self, step: int) -> None:
         """End the spans of the faults that an order replaces."""
         for injection, span in self.spans.items():
-            if self._records[injection].fault not in OUTLASTING:
+            kind = FAULTS.get(self._records[injection].fault)
+            if kind is None or not kind._outlasts_orders:
                 span.last = span.last or step
 
     def note_status(self, node: NodeId, event: Event, step: int) -> None:

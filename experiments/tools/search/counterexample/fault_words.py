@@ -3,11 +3,12 @@
 import re
 from collections.abc import Iterator
 
-from splitbrain.chaos.sentences import BEGINS, ENDS, NOUNS
+from splitbrain.chaos.user_fault import built_in_wording
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord, Recording
 from splitbrain.experiments.measure.recording.fault_details import plain_detail
+from splitbrain.experiments.results.overview.fault_words import filled, places_text, wording_of
 from splitbrain.experiments.text.node_ranges import short_lists
 
 CUTS = {
@@ -20,7 +21,7 @@ CUTS = {
 
 def noun_of(fault: str) -> str:
     """The noun for a fault's name: "crash", "membership change"."""
-    return NOUNS.get(fault, fault.replace("_", " "))
+    return built_in_wording(fault).noun or fault.replace("_", " ")
 
 
 def beginning(fault: FaultRecord, topology: Topology) -> str:
@@ -29,12 +30,12 @@ def beginning(fault: FaultRecord, topology: Topology) -> str:
         if sides.others:
             return f"a partition splits the network into {len(sides.groups)} groups: {_spaced(fault.detail)}"
         return CUTS[sides.sign].format(_spaced(",".join(sides.first)), _spaced(",".join(sides.second)))
-    return _filled(BEGINS.get(fault.fault, "the {noun} begins: {detail}"), fault, topology)
+    return _filled(wording_of(fault, topology).begins or "the {noun} begins: {detail}", fault, topology)
 
 
 def ending(fault: FaultRecord, topology: Topology) -> str:
     """The end of a fault as a sentence: "the partition ends (n1 | n2, n3)"."""
-    return _filled(ENDS.get(fault.fault, "the {noun} ends ({detail})"), fault, topology)
+    return _filled(wording_of(fault, topology).ends or "the {noun} ends ({detail})", fault, topology)
 
 
 def fault_sentences(recording: Recording) -> Iterator[tuple[int, str]]:
@@ -50,7 +51,7 @@ def fault_sentences(recording: Recording) -> Iterator[tuple[int, str]]:
             continue
         if fault.traits.keeps_down:
             continue  # its nodes restart now, or when another fault that keeps them down ends
-        if fault.fault == "pause" and (held := sorted(_paused_at(healed_ns, recording) & set(fault.nodes))):
+        if _is_pause(fault) and (held := sorted(_paused_at(healed_ns, recording) & set(fault.nodes))):
             names = _spaced(recording.topology.names(held))
             yield healed_ns, f"{_filled('a pause of {nodes} ends', fault, recording.topology)}; another holds {names}"
         elif not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
@@ -59,21 +60,30 @@ def fault_sentences(recording: Recording) -> Iterator[tuple[int, str]]:
         yield min(filter(None, to_the_end)), "the workload ends, and all remaining faults end"
 
 
+def _is_pause(fault: FaultRecord) -> bool:
+    """Whether a fault only pauses nodes. Earlier releases recorded no actions."""
+    if fault.actions is None:
+        return fault.traits.is_plain_outage and not fault.traits.stops
+    return {action.kind for action in fault.actions} == {"pause"}
+
+
 def _paused_at(time_ns: int, recording: Recording) -> set[int]:
     """The nodes of the pauses that began before this time, and go on after it."""
-    begun = (fault for fault in recording.faults if fault.fault == "pause" and fault.injected_ns < time_ns)
+    begun = (fault for fault in recording.faults if _is_pause(fault) and fault.injected_ns < time_ns)
     return {node for fault in begun if fault.healed_ns is None or fault.healed_ns > time_ns for node in fault.nodes}
 
 
 def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:
-    """A template from the tables, filled with the fault's nodes and the verb endings that suit their number."""
-    nodes, is_one = topology.names(fault.nodes), len(fault.nodes) == 1
-    verbs = {"s": "s", "es": "es", "is": "is"} if is_one else {"s": "", "es": "", "is": "are"}
-    detail = plain_detail(fault.fault, fault.detail)
-    rest = detail.removeprefix(f"{nodes} ")
-    return sentence.format(
-        noun=noun_of(fault.fault), nodes=_spaced(nodes), detail=_spaced(detail), rest=_spaced(rest), **verbs
-    )
+    """A sentence of a fault's wording, filled from its record."""
+    nodes, detail = topology.names(fault.nodes), plain_detail(fault.fault, fault.detail)
+    values = {
+        "noun": wording_of(fault, topology).noun or fault.fault.replace("_", " "),
+        "nodes": _spaced(nodes),
+        "places": places_text(fault.nodes, topology),
+        "detail": _spaced(detail),
+        "rest": _spaced(detail.removeprefix(f"{nodes} ")),
+    }
+    return filled(sentence, fault, values)
 
 
 def _spaced(text: str) -> str:
