@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.columns import columns_of, passed_checks
 from splitbrain.experiments.compare.designs.rows import DesignRow, rows_of
+from splitbrain.experiments.compare.designs.setting_notes import setting_notes
 from splitbrain.experiments.compare.designs.shown_columns import TIME_SERVED, shown_columns
 from splitbrain.experiments.compare.designs.values import DesignColumn, losses_in
 from splitbrain.experiments.compare.sides.settings import LACKING, Setting
@@ -43,6 +44,7 @@ class DesignTable(NamedTuple):
     is_requested: bool = False  # whether the user chose the metrics
     sorted_by: Mapping[str, bool] = {}  # by the name of each key, whether it descends
     order_note: str = ""  # a line that says so
+    setting_notes: tuple[str, ...] = ()  # those of the notes that complete the rows' titles
 
     @property
     def time_served(self) -> DesignColumn | None:
@@ -133,9 +135,8 @@ def design_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desi
 
     columns = columns_of(rows, comparison.requested)
     has_outcomes = with_outcomes or comparison.is_baseline_chosen
-    notes = ["; ".join(_legend(comparison, rows)), *_doubts(comparison, rows, has_outcomes=has_outcomes)]
-    if names.usual:
-        notes.insert(0, f"unless a row says otherwise: {' '.join(names.usual)}")
+    on_settings = setting_notes([row.title for row in rows], settings, names.usual)
+    notes = [*on_settings, "; ".join(_legend(comparison, rows)), *_doubts(comparison, rows, has_outcomes=has_outcomes)]
     table = DesignTable(
         rows=tuple(rows),
         settings=tuple(settings),
@@ -144,6 +145,7 @@ def design_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desi
         notes=tuple(filter(None, notes)),
         has_outcomes=has_outcomes,
         is_requested=bool(comparison.requested),
+        setting_notes=tuple(on_settings),
     )
     if not comparison.sort:
         return table
