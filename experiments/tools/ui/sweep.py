@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from flask import request
 
+from splitbrain.experiments.compare.sides.setups import setups_of
 from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.measure.metric_titles import title_of
@@ -19,7 +20,7 @@ from splitbrain.experiments.tools.ui.table.cells import value_text
 from splitbrain.experiments.tools.ui.table.listing import metrics_among
 from splitbrain.experiments.views.report.markup import h
 from splitbrain.experiments.views.report.page import Section
-from splitbrain.experiments.views.report.setting_lines import Lines, lines_against
+from splitbrain.experiments.views.report.setting_lines import Lines, line_labels, lines_against
 from splitbrain.experiments.views.report.sweep_chart import Dot, sweep_chart
 
 
@@ -30,7 +31,8 @@ def sweep_sections(runs: Sequence[StoredRun], readable: OpenedRuns) -> list[Sect
     if len(designs) < 2 or not (names := name_sides(designs)).settings:
         return []
     entries = [[by_folder[run.path.name] for run in design.runs] for design in designs]
-    choices = {setting.path: lines_against(setting, names.settings, names.labels) for setting in names.settings}
+    labels = line_labels([setups_of(design.runs) for design in designs], names.labels)
+    choices = {setting.path: lines_against(setting, names.settings, labels) for setting in names.settings}
     lines = choices.get(request.args.get("x", "")) or max(choices.values(), key=lambda lines: lines.merit)
     varying = lines.without_single_points()
     lines = varying if varying.by_name else lines

@@ -5,10 +5,12 @@ from collections.abc import Mapping, Sequence
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.designs.values import DesignColumn, SeedValue, metric_text
 from splitbrain.experiments.compare.sides.settings import Setting
+from splitbrain.experiments.compare.sides.setups import setups_of
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report.markup import Child, Markup, h
-from splitbrain.experiments.views.report.setting_lines import ONLY_LINE, Lines, lines_to_draw
+from splitbrain.experiments.views.report.setting_lines import ONLY_LINE, Lines, line_labels, lines_to_draw
 from splitbrain.experiments.views.report.sweep_chart import MOST_LINES, Dot, Line, legend, plot
 
 HEIGHT_PX = 120
@@ -41,7 +43,7 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
 
 def _axes(table: DesignTable) -> list[Lines]:
     """Designs that no setting puts on lines, such as most variants, stand side by side under their names."""
-    labels = [f"{row.point} {row.label}".strip() for row in table.rows]
+    labels = _labels(table)
     every_design = range(len(labels))
     axes = lines_to_draw(table.settings, labels)[:MOST_SETTINGS]
     is_one_setting = len(axes) == 1 and len(axes[0].designs) == len(labels) and not axes[0].confounders
@@ -57,6 +59,17 @@ def _axes(table: DesignTable) -> list[Lines]:
         batch = undrawn[start : start + MOST_NAMED]
         axes.append(_side_by_side(table, batch, f"{DESIGN}, from {table.rows[batch[0]].title}"))
     return axes
+
+
+def _labels(table: DesignTable) -> list[str]:
+    """For each row, its point and the `line_labels` of its side."""
+    runs_by_letter: dict[str, list[StoredRun]] = {}
+    for row in table.rows:
+        runs_by_letter.setdefault(row.letter, []).extend(row.runs)
+    given = {row.letter: row.label for row in table.rows}
+    labels = line_labels([setups_of(runs) for runs in runs_by_letter.values()], list(given.values()))
+    by_letter = dict(zip(given, labels, strict=True))
+    return [f"{row.point} {by_letter[row.letter]}".strip() for row in table.rows]
 
 
 def _side_by_side(table: DesignTable, designs: Sequence[int], title: str = DESIGN) -> Lines:

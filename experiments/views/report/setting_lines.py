@@ -1,9 +1,11 @@
 """Which designs lie on one line when a value is drawn against a setting: those that differ in nothing else."""
 
+from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.sides.settings import LACKING, Setting
+from splitbrain.experiments.compare.sides.settings import LACKING, Designs, Setting
+from splitbrain.experiments.compare.sides.titles import name_designs
 from splitbrain.experiments.define.spec.amounts import size_order
 from splitbrain.experiments.results.store.naming import some
 
@@ -15,8 +17,8 @@ class Lines(NamedTuple):
 
     setting: Setting
     by_name: dict[str, list[int]]  # the indexes of each line's designs
-    confounders: Sequence[str] = ()  # the other settings that change along a line
-    joins_labels: bool = False  # a line leads from one variant or tag to another
+    others: Sequence[Setting] = ()
+    joins_labels: bool = False  # a line leads from one variant to another
 
     @property
     def designs(self) -> set[int]:
@@ -30,10 +32,22 @@ class Lines(NamedTuple):
         return [texts[value] for value in self.setting.order if value in drawn]
 
     @property
+    def confounders(self) -> list[str]:
+        """The titles of the other settings that change along some line."""
+        lines = self.by_name.values()
+        return [other.title for other in self.others if any(_varies(other.values, line) for line in lines)]
+
+    @property
     def caveats(self) -> list[str]:
+        """A sentence on the confounders. It names the lines that have them, unless all do."""
         if not self.confounders:
             return []
-        return [f"Other settings change along a line too, and may be the cause: {some(self.confounders)}."]
+        confounded = []
+        for name, line in self.by_name.items():
+            if any(_varies(other.values, line) for other in self.others):
+                confounded.append(name)
+        where = "a line" if len(confounded) == len(self.by_name) else some(confounded)
+        return [f"Other settings change along {where} too, and may be the cause: {some(self.confounders)}."]
 
     @property
     def merit(self) -> tuple[int, ...]:
@@ -57,27 +71,39 @@ def lines_against(setting: Setting, settings: Sequence[Setting], labels: Sequenc
     """
     designs = [index for index, value in enumerate(setting.values) if value != LACKING]
     others = [other for other in settings if other.path != setting.path and _varies(other.values, designs)]
-    confounders = [other for other in others if _follows_from(setting.values, other.values, designs)]
+    dependent = [other for other in others if _follows_from(setting.values, other.values, designs)]
     joins_labels = _varies(labels, designs) and _follows_from(setting.values, labels, designs)
     names = [""] * len(labels) if joins_labels else list(labels)
     for other in others:
-        if other not in confounders and not _follows_from(names, other.values, designs):
+        if other not in dependent and not _follows_from(names, other.values, designs):
             names = [f"{name} {word}".strip() for name, word in zip(names, other.words, strict=True)]
     by_name: dict[str, list[int]] = {}
     for index in designs:
         by_name.setdefault(names[index], []).append(index)
-    return Lines(setting, _without_common_words(by_name), [other.title for other in confounders], joins_labels)
+    return Lines(setting, _without_common_words(by_name), others, joins_labels)
 
 
 def lines_to_draw(settings: Sequence[Setting], labels: Sequence[str]) -> list[Lines]:
-    """The lines against the setting with the most values, then against each that shows further designs."""
+    """The lines against the setting with the most values, then against each whose designs no chart has all of."""
     candidates = [lines_against(setting, settings, labels).without_single_points() for setting in settings]
-    chosen, shown = [], set[int]()
+    chosen: list[Lines] = []
     for lines in sorted(candidates, key=lambda lines: lines.merit, reverse=True):
-        if lines.designs - shown:
+        if lines.designs and not any(lines.designs <= earlier.designs for earlier in chosen):
             chosen.append(lines)
-            shown |= lines.designs
     return chosen
+
+
+def line_labels(sides: Sequence[Designs], given: Sequence[str]) -> list[str]:
+    """What keeps sides on different lines besides their settings: their variant, experiment or fabric.
+
+    A tag changes nothing about a design. So the `given` labels, which may be tags, only part sides that are alike.
+    """
+    names = name_designs(sides)
+    counts = Counter(names.titles)
+    labels = []
+    for title, label, given_label in zip(names.titles, names.labels, given, strict=True):
+        labels.append(label if counts[title] == 1 else given_label)
+    return labels
 
 
 def _varies(values: Sequence[str], designs: Sequence[int]) -> bool:
