@@ -10,13 +10,14 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.row_chart import ChartRow, row_chart
 from splitbrain.experiments.views.report.setting_lines import ONLY_LINE, Lines, line_labels, lines_to_draw
-from splitbrain.experiments.views.report.sweep_chart import MOST_LINES, Dot, Line, legend, plot
+from splitbrain.experiments.views.report.sweep_chart import LONGEST_LABEL, MOST_LINES, Dot, Line, legend, plot
 
 HEIGHT_PX = 120
 MOST_SETTINGS = 8  # that get charts; all but the first are collapsed
-MOST_NAMED = 12  # designs with names of their own, which can stand on an axis
-DESIGN = "design"  # the title of that axis
+MOST_NAMED = 12  # rows of a chart by design
+DESIGN = "design"  # what such a chart is by
 
 
 def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None:
@@ -42,7 +43,7 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
 
 
 def _axes(table: DesignTable) -> list[Lines]:
-    """Designs that no setting puts on lines, such as most variants, stand side by side under their names."""
+    """The charts by setting, and those by design: of most variants, and if no other chart has all designs."""
     labels = _labels(table)
     every_design = range(len(labels))
     axes = lines_to_draw(table.settings, labels)[:MOST_SETTINGS]
@@ -50,14 +51,14 @@ def _axes(table: DesignTable) -> list[Lines]:
     has_own_names = all(labels) and len(set(labels)) == len(labels)
     are_few = len(labels) <= MOST_NAMED
     if are_few and has_own_names and not is_one_setting:
-        return [_side_by_side(table, every_design)]
+        return [_by_design(table, every_design)]
+    if are_few and all(len(lines.designs) < len(labels) for lines in axes):
+        return [*axes, _by_design(table, every_design)]
     drawn = {index for lines in axes for index in lines.designs}
     undrawn = [index for index in every_design if index not in drawn]
-    if undrawn and are_few:
-        return [*axes, _side_by_side(table, every_design)]
     for start in range(0, len(undrawn), MOST_NAMED):
         batch = undrawn[start : start + MOST_NAMED]
-        axes.append(_side_by_side(table, batch, f"{DESIGN}, from {table.rows[batch[0]].title}"))
+        axes.append(_by_design(table, batch, f"{DESIGN}, from {table.rows[batch[0]].title}"))
     return axes
 
 
@@ -72,14 +73,48 @@ def _labels(table: DesignTable) -> list[str]:
     return [f"{row.point} {by_letter[row.letter]}".strip() for row in table.rows]
 
 
-def _side_by_side(table: DesignTable, designs: Sequence[int], title: str = DESIGN) -> Lines:
-    by_point: dict[str, list[int]] = {}
-    for index in designs:
-        by_point.setdefault(table.rows[index].point or ONLY_LINE, []).append(index)
-    return Lines(Setting("", title, tuple(row.title for row in table.rows)), by_point)
+def _by_design(table: DesignTable, designs: Sequence[int], title: str = DESIGN) -> Lines:
+    names = (f"{row.point}: {row.title}" if row.point else row.title for row in table.rows)
+    return Lines(Setting("", title, tuple(names)), {ONLY_LINE: list(designs)})
 
 
 def _charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages: Mapping[str, str]) -> Child:
+    """Names, and values that are too long for a horizontal axis, get a row each."""
+    if lines.setting.path and max(map(len, lines.values)) <= LONGEST_LABEL:
+        return _line_charts(table, columns, lines, pages)
+    names = _row_names(lines)
+    figures = []
+    for column in columns:
+        rows = []
+        for index, name in names.items():
+            value = column.values[index]
+            text = f"{value.text} {value.in_runs}".strip()
+            rows.append(ChartRow(name, _dots(table, column, index, name, pages), value.number, text))
+        chart = row_chart(column.metric, rows, label=f"{column.title} against {lines.setting.title}")
+        figures.append(h("figure", h("figcaption", column.title), chart))
+    has_notes_on_names = table.setting_notes and not lines.setting.path
+    on_names = h("p", f"Settings, {'; '.join(table.setting_notes)}.", cls="note") if has_notes_on_names else None
+    return h("div", figures, cls="small-charts wide"), _notes(table, lines, "A bar marks the table's value."), on_names
+
+
+def _row_names(lines: Lines) -> dict[int, str]:
+    """By the index of each design, its value; after the name of its line, if there are several."""
+    values = lines.setting.values
+    names = {}
+    for line, designs in lines.by_name.items():
+        for index in designs:
+            names[index] = f"{line}: {values[index]}" if len(lines.by_name) > 1 else values[index]
+    return names
+
+
+def _notes(table: DesignTable, lines: Lines, on_values: str) -> Child:
+    note = f"A dot is a seed, and a cross one that did not pass. {on_values}"
+    if len(lines.designs) < len(table.rows) and lines.setting.path:
+        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
+    return h("p", note, cls="note"), [h("p", caveat, cls="note caveat") for caveat in lines.caveats]
+
+
+def _line_charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages: Mapping[str, str]) -> Child:
     """A chart holds MOST_LINES lines. The baseline's line comes first, and further ones get collapsed charts."""
 
     def lacks_baseline(name: str) -> bool:
@@ -93,13 +128,9 @@ def _charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages
         batch = names[start : start + MOST_LINES]
         summary = h("summary", f"{counted(len(batch), 'more line')}: {some(batch)}")
         further.append(h("details", summary, _figures(table, columns, lines, batch, pages)))
-    note = "A dot is a seed, and a cross one that did not pass. Lines go through the table's values."
-    if len(lines.designs) < len(table.rows) and lines.setting.path:
-        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
     return (
         _figures(table, columns, lines, names[:MOST_LINES], pages),
-        h("p", note, cls="note"),
-        [h("p", caveat, cls="note caveat") for caveat in lines.caveats],
+        _notes(table, lines, "Lines go through the table's values."),
         further,
     )
 
@@ -124,17 +155,24 @@ def _line(
     texts = setting.texts
     dots, through = [], {}
     for index in designs:
-        value, row = column.values[index], table.rows[index]
-        seeds = {run.origin.run: run.plan.seed for run in row.runs}
-        for seed_value in value.seed_values:
-            title = f"{row.title}, seed {seeds[seed_value.summary.run]}: {_text(column, seed_value)}"
-            page = pages.get(seed_value.summary.run, "")
-            dots.append(
-                Dot(texts[index], seed_value.number, title, page, not seed_value.summary.ok, seed_value.is_bound)
-            )
-        if value.number is not None:
-            through[texts[index]] = value.number
+        dots += _dots(table, column, index, texts[index], pages)
+        if (number := column.values[index].number) is not None:
+            through[texts[index]] = number
     return Line(dots, through)
+
+
+def _dots(table: DesignTable, column: DesignColumn, index: int, place: str, pages: Mapping[str, str]) -> list[Dot]:
+    """The seeds of one design, at this place on the axis."""
+    row = table.rows[index]
+    seeds = {run.origin.run: run.plan.seed for run in row.runs}
+    dots = []
+    for seed_value in column.values[index].seed_values:
+        summary = seed_value.summary
+        title = f"{row.title}, seed {seeds[summary.run]}: {_text(column, seed_value)}"
+        dots.append(
+            Dot(place, seed_value.number, title, pages.get(summary.run, ""), not summary.ok, seed_value.is_bound)
+        )
+    return dots
 
 
 def _text(column: DesignColumn, seed_value: SeedValue) -> str:

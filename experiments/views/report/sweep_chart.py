@@ -135,11 +135,14 @@ def _marks(line: Line, x: Mapping[str, str], y: Axis, index: int) -> Iterator[Ma
     for (x1, y1), (x2, y2) in pairwise(corners):
         yield h("line", x1=x1, y1=y1, x2=x2, y2=y2, stroke_dasharray=DASHES[index], cls="trend")
     for dot in line.dots:
-        if dot.value is None:
-            continue
-        left, top = x[dot.setting], y.px(dot.value)
-        mark = h("text", "✕", x=left, y=top + 5, cls="middle") if dot.is_failed else h("circle", cx=left, cy=top, r=4)
-        yield h("a", h("title", dot.title), mark, href=dot.page or None, tabindex="-1")
+        if dot.value is not None:
+            yield dot_mark(dot, x[dot.setting], y.px(dot.value))
+
+
+def dot_mark(dot: Dot, left: str, top: float | str) -> Markup:
+    """A circle or a cross that links to its run."""
+    mark = h("text", "✕", x=left, y=top, dy=5, cls="middle") if dot.is_failed else h("circle", cx=left, cy=top, r=4)
+    return h("a", h("title", dot.title), mark, href=dot.page or None, tabindex="-1")
 
 
 def _by_setting(dots: Sequence[Dot]) -> dict[str, OverSeeds]:

@@ -191,7 +191,7 @@ def test_every_run_is_a_dot_in_some_chart(tmp_path):
     dynamo = re.sub("system: .*", "system: dynamo", FILE)
     splitbrain("run", write(tmp_path, dynamo), store=store)
     page = page_of("--experiment", "week", store=store, folder=tmp_path)
-    charts = re.findall('<svg[^>]*aria-label="p50 against .*?</svg>', page)
+    charts = re.findall('aria-label="p50 against .*?</figure>', page)
     assert len(set(re.findall("<title>(.*?), seed", "".join(charts)))) == 7 * 7 + 1
 
 
