@@ -46,19 +46,23 @@ def name_runs(
 
 def _names(runs: Sequence[StoredRun], beside: Sequence[str]) -> tuple[list[str], Sequence[str]]:
     """A whole title for each of some runs of one experiment, and the values that these leave out."""
-    from splitbrain.experiments.compare.sides.titles import name_designs  # lazy: it takes longer than most lists
+    # lazy: these take longer than most lists
+    from splitbrain.experiments.compare.designs.setting_notes import unsaid_words
+    from splitbrain.experiments.compare.sides.titles import name_designs
 
     setups = _setups(runs)
     distinct = {_identity(setup): setup for setup in setups}
     names = name_designs([{"": setup} for setup in distinct.values()])
     places = {identity: place for place, identity in enumerate(distinct)}
     in_column = {word for setting in names.settings if setting.path in beside for word in setting.words}
+    unsaid = unsaid_words([" ".join(words) for words in names.words], names.settings, names.usual)
     titles = []
     for run, setup in zip(runs, setups, strict=True):
         place, scenario = places[_identity(setup)], scenario_of(run.plan)
         label = names.labels[place]
         variant = "" if label.startswith(setup.variant) else setup.variant
-        words = [setup.experiment, variant, label, *(word for word in names.words[place] if word not in in_column)]
+        settings = [word for word in (*names.words[place], *unsaid[place]) if word not in in_column]
+        words = [setup.experiment, variant, label, *settings]
         if scenario:
             words += scenario.point.values()
         titles.append(" ".join(filter(None, words)))

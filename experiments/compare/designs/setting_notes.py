@@ -11,18 +11,24 @@ def usual_note(usual: Sequence[str]) -> str:
 
 
 def setting_notes(titles: Sequence[str], settings: Sequence[Setting], usual: Sequence[str]) -> list[str]:
-    """The note on the usual values, and a line for each row that departs from them without saying so in its title.
+    """The note on the usual values, and a line for each title that has `unsaid_words`."""
+    if not usual:
+        return []
+    by_title = dict(zip(titles, unsaid_words(titles, settings, usual), strict=True))
+    exceptions = [f"{title} has {' '.join(words)}" for title, words in by_title.items() if words]
+    return [usual_note(usual), *exceptions]
+
+
+def unsaid_words(titles: Sequence[str], settings: Sequence[Setting], usual: Sequence[str]) -> list[list[str]]:
+    """For each design, the words such as `nodes=5` that depart from the usual values, and that its title lacks.
 
     Such a title is a tag or a variant, or was cut short. `settings` have a value for each title.
     """
-    if not usual:
-        return []
+    unsaid: list[list[str]] = [[] for _ in titles]
     with_usual_value = [setting for setting in settings if set(setting.words) & set(usual)]
-    unsaid_by_title: dict[str, list[str]] = {title: [] for title in titles}
     for setting in with_usual_value:
-        for title, value, word in zip(titles, setting.values, setting.words, strict=True):
-            is_said = f" {word} " in f" {title} " or word in unsaid_by_title[title]
-            if value != LACKING and word not in usual and not is_said:
-                unsaid_by_title[title].append(word)
-    exceptions = [f"{title} has {' '.join(words)}" for title, words in unsaid_by_title.items() if words]
-    return [usual_note(usual), *exceptions]
+        for index, word in enumerate(setting.words):
+            is_unusual = setting.values[index] != LACKING and word not in usual
+            if is_unusual and f" {word} " not in f" {titles[index]} ":
+                unsaid[index].append(word)
+    return unsaid

@@ -4,6 +4,7 @@ import time
 from collections import Counter
 from functools import partial
 
+from splitbrain.experiments.compare.designs.setting_notes import usual_note
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.overview.formatting import format_metric, plain
@@ -33,22 +34,26 @@ def drawn_table(listing: Listing) -> Child:
     """The current page of the table."""
     ranked = listing.rows if listing.is_ranked else []
     best = {metric: best_value(ranked, metric, listing.doubts) for metric in listing.metrics}
-    differences = _differences(listing)
+    differences, usual = _differences(listing)
     rows = [_row(listing, row, best, differences=differences.get(row.name, "")) for row in listing.on_page]
     table = h("table", h("thead", _headings(listing)), h("tbody", rows), cls="runs")
-    return h("div", table, cls="frame", id="rows", tabindex="0", role="region", aria_label="Runs"), _foot(listing)
+    frame = h("div", table, cls="frame", id="rows", tabindex="0", role="region", aria_label="Runs")
+    return frame, h("p", usual_note(usual), cls="note") if usual else None, _foot(listing)
 
 
-def _differences(listing: Listing) -> dict[str, str]:
-    """By a row's name, what tells it from the store's others. The columns of runs do so if no settings are left out."""
+def _differences(listing: Listing) -> tuple[dict[str, str], list[str]]:
+    """By a row's name, what tells it from the store's others; and the usual values that these words leave out.
+
+    Runs need no such words if their columns have all the settings that differ.
+    """
     entries = [entry for row in listing.on_page for entry in row.entries]
     if listing.kind == "group":
         peers = sorted(with_peers(entries, served_entries()), key=lambda entry: entry.created_ns)
-        return titles_of_groups(rows_of(peers, "group"))
+        return titles_of_groups(rows_of(peers, "group")), []
     names = store_names(entries)
-    if not names.has_unlisted:
-        return {}
-    return {row.name: names.words.get(row.first.setup, "") for row in listing.on_page}
+    if not names.has_unlisted and set(listing.all_settings) <= set(listing.settings):
+        return {}, []
+    return {row.name: names.words.get(row.first.setup, "") for row in listing.on_page}, names.usual
 
 
 def best_first(column: str) -> str:

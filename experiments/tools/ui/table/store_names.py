@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.compare.designs.setting_notes import unsaid_words
 from splitbrain.experiments.compare.sides.setups import Setup
 from splitbrain.experiments.compare.sides.titles import USUAL, name_designs
 from splitbrain.experiments.results.store.index import Entry
@@ -33,8 +34,10 @@ def store_names(listed: Sequence[Entry]) -> StoreNames:
             continue
         different = list({repr(setup): setup for setup in setups.values()}.values())
         names = name_designs([{"": setup} for setup in different])
+        unsaid = unsaid_words([" ".join(words) for words in names.words], names.settings, names.usual)
         for key, setup in setups.items():
-            found.words[key] = " ".join(names.words[different.index(setup)]) or (USUAL if names.usual else "")
+            index = different.index(setup)
+            found.words[key] = " ".join((*names.words[index], *unsaid[index])) or (USUAL if names.usual else "")
         if names.usual and len(experiments) > 1:
             found.usual.append(f"[{experiment}]")
         found.usual.extend(names.usual)
