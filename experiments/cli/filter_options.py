@@ -12,11 +12,17 @@ _Command = TypeVar("_Command", bound=Callable[..., Any])
 
 _OPTIONS = (
     click.option("--experiment", help="Only runs of this experiment."),
-    click.option("--variant", multiple=True, help="Only runs of this variant; may be repeated."),
+    click.option("--variant", multiple=True, help="Only runs of this variant; if repeated, of any of them."),
     click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Only runs on this fabric."),
     click.option("--group", help="Only runs of this group; @last-group works too."),
     click.option("--state", type=click.Choice(STATES), help="Only runs in this state."),
-    click.option("--tag", "tags", multiple=True, help="Only runs with this tag; may be repeated."),
+    click.option(
+        "--tag",
+        "tags",
+        multiple=True,
+        help="Only runs with this tag; if repeated, with all of them. For any of them: "
+        "--where \"list_has_any(tags, ['ship', 'main'])\".",
+    ),
     click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only finished runs that are not."),
     click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25."),
     click.option(

@@ -15,7 +15,7 @@ from splitbrain.experiments.cli.list_view import NARROWEST as NARROWEST
 from splitbrain.experiments.cli.list_view import STYLES as STYLES
 from splitbrain.experiments.cli.list_view import print_runs
 from splitbrain.experiments.results.store.filters import STATES as STATES
-from splitbrain.experiments.results.store.filters import RunFilter, filtered
+from splitbrain.experiments.results.store.filters import RunFilter, advice_on_tags, filtered
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.naming import looked_in
@@ -109,6 +109,8 @@ def list_runs(
                 out.print("runs by group: splitbrain list groups")
         elif readable:
             out.print(f"none of the {len(readable):,} runs in {store} matches", soft_wrap=True)
+            if advice := advice_on_tags(filters):
+                out.print(advice, soft_wrap=True, markup=False)
         else:
             out.print(f"no runs in {looked_in(store)}; `splitbrain run FILE` makes one", soft_wrap=True)
 

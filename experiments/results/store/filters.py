@@ -57,8 +57,16 @@ def select_entries(store: Path, filters: RunFilter, name: str | None = None) -> 
         matches = [entry for entry in matches if entry.folder in named]
     if not matches:
         among = f"runs of {name}" if name else f"{len(readable):,} runs in {store}"
-        raise BadRequest(f"none of the {among} matches the filters; `splitbrain list` takes the same ones")
+        remedy = advice_on_tags(filters) or "`splitbrain list` takes the same ones"
+        raise BadRequest(f"none of the {among} matches the filters; {remedy}")
     return matches
+
+
+def advice_on_tags(filters: RunFilter) -> str:
+    """For a user whose filters match nothing, and who may have meant any of several tags; else empty."""
+    if len(set(filters.tags)) < 2:
+        return ""
+    return f'a run needs every --tag; for any of them, write --where "list_has_any(tags, {list(filters.tags)})"'
 
 
 def _folders_named(store: Path, readable: Sequence[Entry], name: str) -> set[str]:
