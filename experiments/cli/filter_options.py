@@ -38,7 +38,12 @@ baseline_option = click.option(
     "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
 )
 metric_option = click.option(
-    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
+    "--metric",
+    "metrics",
+    metavar="NAME",
+    multiple=True,
+    help="Judge and tabulate this metric in place of the usual ones; may be repeated. It removes no check or "
+    "expectation, and no block on the harms of a step.",
 )
 sort_option = click.option(
     "--sort",

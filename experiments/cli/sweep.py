@@ -11,6 +11,7 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
+from splitbrain.experiments.cli.filter_options import metric_option
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.define.plan.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import scenario_of
@@ -83,9 +84,7 @@ PROGRESS_LINES = 10  # for scenarios, which are many runs
 @click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), default=SIMULATOR, show_default=True)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--jobs", type=WholeNumber(1), help="Runs at a time; by default one per core, and up to two on Ray.")
-@click.option(
-    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
-)
+@metric_option
 @click.option("--full", is_flag=True, help="Print every run and all that does not fit one screen.")
 @current_code_option
 @store_option
