@@ -8,7 +8,7 @@ from support.command import has_words, splitbrain, write
 from support.stores import made_harms
 
 from splitbrain.experiments.cli import cli
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.alike_places import joined_places
 from splitbrain.experiments.results.harms.table.lines import STEPS, fitted_lines

@@ -53,7 +53,7 @@ def with_timeline(run, served=None, **changes):
     """`served` has a request for each step, by region or by region and function: `█` fails, `r` is refused."""
     effects = replace(run.summary.effects, timeline=replace(run.summary.effects.timeline, **changes))
     if not served:
-        return run.plan, replace(run.summary, effects=effects)
+        return Run(run.plan, replace(run.summary, effects=effects))
     users = tuple(UserGroup(name.split()[0], "w", name.split()[-1]) for name in served)
     rows = [
         (group, step, step, 1, mark != "█", mark == "~", mark == "S", mark == "r", 0)
@@ -77,7 +77,9 @@ def with_timeline(run, served=None, **changes):
         for user, marks in zip(users, served.values(), strict=True)
         if marks == DIP
     )
-    return run.plan, replace(run.summary, dir=str(folder), effects=effects, impact=Impact(users=users, harms=harms))
+    return Run(
+        run.plan, replace(run.summary, dir=str(folder), effects=effects, impact=Impact(users=users, harms=harms))
+    )
 
 
 def outcomes_of(folder, text, baseline):
@@ -97,11 +99,11 @@ def titles(plan, summary):
     return [row.title for row in overview({"": [Run(plan, summary)]}).metrics]
 
 
-def table_of(folder, *, is_whole=False):
+def table_of(folder, *, lists_each_harm=False):
     designs = {}
     for run in sorted(find_runs(folder / "runs", "@last-group"), key=lambda run: run.plan.place):
         designs.setdefault(run.plan.variant or "", []).append(Run(run.plan, run.summary))
-    return table_by_fault(designs, is_whole=is_whole)
+    return table_by_fault(designs, lists_each_harm=lists_each_harm)
 
 
 @pytest.mark.parametrize(("seeds", "most_lines"), [(1, 45), pytest.param(8, 52, marks=pytest.mark.long)])
@@ -121,7 +123,7 @@ def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, mo
     assert re.fullmatch("[▂-█]{7}[sS]{7}", raft[11:18] + dynamo[11:18])
     assert "eu-west-1 cut off [========]" in out
     whole = splitbrain("show", "@last-group").out.partition("\nrun ")[0]
-    cells = (cell for row in table_of(tmp_path, is_whole=True).all_rows for cell in row.cells)
+    cells = (cell for row in table_of(tmp_path, lists_each_harm=True).all_rows for cell in row.cells)
     assert all(has_words(whole, one.text) for cell in cells for one in cell.statements)
 
 

@@ -81,7 +81,7 @@ def made_up(group, design, scenario, times_ms, *, seed=1, lost=0, rate=100, **ch
     plan = replace(stored.plan, variant=design, scenario=scenario, matrix=scenario.point, seed=seed)
     run = f"{design} {scenario.selector} {seed}"
     changes |= {"run": run, "digest": run, "metrics": {"writes_lost": lost}}
-    return plan, replace(stored.summary, effects=effects, impact=impact, **changes)
+    return Run(plan, replace(stored.summary, effects=effects, impact=impact, **changes))
 
 
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 6))])

@@ -34,6 +34,20 @@ class Run(NamedTuple):
     plan: Plan
     summary: Summary
 
+    @property
+    def impact(self) -> Impact:
+        """All that its summary says about its users; empty if its harms were not measured."""
+        return self.summary.impact or Impact()
+
+
+class _Design(NamedTuple):
+    """What is equal in runs that differ only in their faults."""
+
+    experiment: str
+    fabric: str
+    settings: str
+    seed: int
+
 
 def impact_of_new_run(
     folder: Path, plan: Plan, recording: Recording, metrics: Mapping[str, float], verdicts: Iterable[Verdict]
@@ -117,22 +131,21 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
     return [Run(plan, measured(plan, summary)) for plan, summary in runs]
 
 
-def _calm_by_design(runs: Iterable[Run]) -> dict[tuple[str, str, str, int], Summary]:
+def _calm_by_design(runs: Iterable[Run]) -> dict[_Design, Summary]:
     """The first complete run without faults of each design."""
-    calm_by_design: dict[tuple[str, str, str, int], Summary] = {}
+    calm_by_design: dict[_Design, Summary] = {}
     for plan, summary in runs:
         if _is_calm(plan) and summary.state == "complete":
             calm_by_design.setdefault(_design(plan), summary)
     return calm_by_design
 
 
-def _design(plan: Plan) -> tuple[str, str, str, int]:
-    """A key that is equal for runs that differ only in their faults."""
+def _design(plan: Plan) -> _Design:
     if scenario := scenario_of(plan):
-        return plan.experiment, plan.fabric, str((design_of(plan), scenario.setup)), plan.seed
+        return _Design(plan.experiment, plan.fabric, str((design_of(plan), scenario.setup)), plan.seed)
     settings = sorted((path, str(value)) for path, value in plan.params.items() if not is_under_chaos(path))
     base = plan.cluster, plan.parts, plan.workloads  # a file may have changed between two groups
-    return plan.experiment, plan.fabric, str((settings, base)), plan.seed
+    return _Design(plan.experiment, plan.fabric, str((settings, base)), plan.seed)
 
 
 def _is_calm(plan: Plan) -> bool:

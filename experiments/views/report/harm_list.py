@@ -5,7 +5,8 @@ from collections.abc import Iterator, Sequence
 from splitbrain.experiments.results.harms.cells.cause_words import outage_text
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.cells.statements import Statement, statements_of
+from splitbrain.experiments.results.harms.cells.statement import Statement
+from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import CHECKS
 from splitbrain.experiments.results.store.harms import Impact, SpanMs
@@ -25,7 +26,7 @@ def _entries(run: Run, *, with_usual: bool) -> Iterator[tuple[tuple[SpanMs, ...]
     impact = run[1].impact or Impact()
     for is_usual, harms in ((True, (*impact.start_harms, *impact.usual_harms) * with_usual), (False, impact.harms)):
         for harm in harms:
-            said = statements_of(DesignCell((RunCell(run, (harm,)),), is_usual), is_whole=True)
+            said = statements_of(DesignCell((RunCell(run, (harm,)),), is_usual), lists_each_harm=True)
             yield harm.spans_ms, said, "no fault" if is_usual else harm.fault
     for outage in impact.outages:
         yield outage.spans_ms, [Statement(outage_text(outage), "outage")], outage.fault

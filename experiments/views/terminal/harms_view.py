@@ -6,7 +6,7 @@ from typing import NamedTuple, Self
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table import answer, layout
@@ -35,7 +35,7 @@ def width_of(out: Console) -> int:
 
 def print_harms(out: Console, variants: Mapping[str, Sequence[Run]], ending: Ending = NO_ENDING) -> None:
     """Print the table with all harms, and the sentences on two designs or the table of more."""
-    view = HarmsView.of(variants, min(out.width, WIDEST), is_whole=True)
+    view = HarmsView.of(variants, min(out.width, WIDEST), lists_each_harm=True)
     for lines in filter(None, (view.table_lines(ending=ending, in_words=True), ending.lines(width_of(out)))):
         print_lines(out, [*lines, ""])
 
@@ -56,12 +56,16 @@ class HarmsView(NamedTuple):
     width: int
 
     @classmethod
-    def of(cls, variants: Mapping[str, Sequence[Run]], width: int, *, is_whole: bool = False) -> Self:
+    def of(cls, variants: Mapping[str, Sequence[Run]], width: int, *, lists_each_harm: bool = False) -> Self:
         is_long = len(variants) > MOST_SIDE_BY_SIDE and max(map(len, variants)) >= layout.MOST_NAMES
         if axes := axes_of(variants) if is_long else {}:
             variants = dict(zip(map("/".join, zip(*axes.values(), strict=True)), variants.values(), strict=True))
         naming = "/".join(setting or "variant" for setting in axes)
-        table = table_by_fault(variants, is_whole=is_whole) if variants else HarmTable((), HarmRow((), ()), ())
+        table = (
+            table_by_fault(variants, lists_each_harm=lists_each_harm)
+            if variants
+            else HarmTable((), HarmRow((), ()), ())
+        )
         return cls(table, list(map(first_leaders, variants.values())), naming, answer.has_requests(table), width)
 
     def table_lines(

@@ -84,7 +84,7 @@ def print_survival(
         return True
     print_lines(out, ["", *ending.lines(width)] if ending.is_table else ending.lines(width))
     if is_full:
-        if _texts(by_place := table_by_place(table, harms, is_whole=True)) != _texts(harms):
+        if _texts(by_place := table_by_place(table, harms, lists_each_harm=True)) != _texts(harms):
             print_lines(out, ["", Text("All harms at each place", "bold"), *table_lines(by_place, width), ""])
         print_claims(out, together.claims)
     print_lines(out, commands)
@@ -93,7 +93,7 @@ def print_survival(
 
 def print_cell(out: Console, cell: Survival) -> None:
     """Print all harms at each place of a table that has only one cell, beside the calm one."""
-    by_place = table_by_place(cell, harm_table(cell), is_whole=True)
+    by_place = table_by_place(cell, harm_table(cell), lists_each_harm=True)
     print_lines(out, [*table_lines(by_place, _width(out), heads=words.heads(cell)), ""])
 
 

@@ -9,6 +9,7 @@ from splitbrain.experiments.results.harms.blocks.lines import block_lines
 from splitbrain.experiments.results.harms.blocks.markdown import block_markdown
 from splitbrain.experiments.results.harms.blocks.worst_places import worst_place_block
 from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import (
     DELIVERY,
     AsUsual,
@@ -40,7 +41,7 @@ def seeds(make, sizes=SIZES):
 
 def changed(made, **fields):
     plan, summary = made
-    return plan, replace(summary, **fields)
+    return Run(plan, replace(summary, **fields))
 
 
 def late(made, failed=0):

@@ -4,7 +4,8 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import harm, run
 
-from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, in_row, whole
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, whole
+from splitbrain.experiments.results.harms.cells.run_parts import in_row
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.store.harms import Cause, Outage
 

@@ -4,7 +4,8 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import EVERYONE, failover, grave, harm, run, users
 
-from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, before_faults, in_row, whole
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, before_faults, whole
+from splitbrain.experiments.results.harms.cells.run_parts import in_row
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import usual_cell
@@ -29,10 +30,10 @@ def outage(seconds, **more):
     return harm("slow", seconds, is_total=True, **more)
 
 
-@pytest.mark.parametrize("is_whole", [False, True])
-def test_the_share_the_length_and_the_count_each_have_their_own_median(is_whole):
+@pytest.mark.parametrize("lists_each_harm", [False, True])
+def test_the_share_the_length_and_the_count_each_have_their_own_median(lists_each_harm):
     failures = cell(lambda size, other: [harm(seconds=size, share=other / 10, count=10 * other)])
-    assert texts(failures, is_whole=is_whole) == ["50% fail for 5 s (50 failed)"]
+    assert texts(failures, lists_each_harm=lists_each_harm) == ["50% fail for 5 s (50 failed)"]
 
 
 def test_refusals_stay_refusals():

@@ -13,7 +13,7 @@ from splitbrain.experiments.results.harms.blocks.builder import block_of
 from splitbrain.experiments.results.harms.cells.commands import command_statements
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.overview.fault_words import fault_title

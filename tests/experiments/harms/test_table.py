@@ -177,7 +177,7 @@ def test_outages_at_the_same_time_are_one_phrase(seconds, text):
     lengths_s = {"read": 5, "write": seconds}
     both = result(*(harm(seconds=s, who=users("", name), is_total=True) for name, s in lengths_s.items()))
     assert [statement.text for statement in statements_of(both)] == [text]
-    assert len(statements_of(both, is_whole=True)) == 2
+    assert len(statements_of(both, lists_each_harm=True)) == 2
 
 
 def test_stalls_of_two_regions_join_an_outage_of_both():

@@ -171,7 +171,7 @@ def without_faults(run):
 def untrue(run):
     """The problems with a run's harms. Returns them, and the harms that were judged."""
     impact, problems, judged = run.impact, [], []
-    table = table_by_fault({"drawn": [Run(run.plan, run.summary)]}, is_whole=True)
+    table = table_by_fault({"drawn": [Run(run.plan, run.summary)]}, lists_each_harm=True)
     printed = {statement.text for row in table.all_rows for cell in row.cells for statement in cell.statements}
     for is_usual, harms in ((False, impact.harms), (True, impact.usual_harms)):
         source = without_faults(run) if is_usual else run

@@ -9,7 +9,7 @@ from splitbrain.experiments.results.harms.blocks.commands import with_outcomes
 from splitbrain.experiments.results.harms.blocks.during import during_groups
 from splitbrain.experiments.results.harms.blocks.worst_run import worst_run_groups
 from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.table.answer import has_requests, without_users
 from splitbrain.experiments.results.harms.table.harm_table import (
     CALM,

@@ -52,7 +52,7 @@ def _entry(cell: BlockCell, metric: str) -> Entry:
 
 def _range(run_cell: RunCell, metric: str) -> LagRange | None:
     """None unless the cell covers a single fault that overlaps no other, whose harm would be in the value too."""
-    rows = [run_cell.impact.rows[number - 1] for number in run_cell.rows]
+    rows = run_cell.step_rows
     labels = [label for row in rows for step in row.steps for label in step.labels]
     if len(rows) != 1 or len(labels) != 1:
         return None

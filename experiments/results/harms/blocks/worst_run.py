@@ -7,7 +7,7 @@ from splitbrain.experiments.results.harms.blocks.cell import BlockCell
 from splitbrain.experiments.results.harms.blocks.failures import length_entry
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
-from splitbrain.experiments.results.harms.cells.stated import worst_failures, worst_loss, worst_outage
+from splitbrain.experiments.results.harms.cells.stated import worst_failures, worst_losses, worst_outage
 
 
 def worst_run_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
@@ -20,13 +20,8 @@ def worst_run_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
 
 
 def _of_worst_run(design_cell: DesignCell) -> Iterator[str]:
-    for topic_harms in design_cell.with_own_phrase:
-        if (
-            topic_harms.topic in ("lost", "doubled")
-            and not topic_harms.harm.is_unknown
-            and (loss := worst_loss(topic_harms))
-        ):
-            yield grave_text(loss.harm)
+    for loss in worst_losses(design_cell.with_own_phrase):
+        yield grave_text(loss.harm)
     if (failures := design_cell.on("failed")) and (most_failed := worst_failures(failures)):
         yield f"{most_failed:,} failed"
     if (outage := design_cell.on("outage")) and (longest := worst_outage(outage)):

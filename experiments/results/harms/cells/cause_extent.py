@@ -12,14 +12,14 @@ from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.measure.main_cause import without_names
 from splitbrain.experiments.results.store.harms import Cause, Harm, Outage, Topic
 
-WITH_CAUSES: tuple[Topic, ...] = ("failed", "outage", "refused", "slow")
+TOPICS_WITH_CAUSES: tuple[Topic, ...] = ("failed", "outage", "refused", "slow")
 
 
 class Extent(NamedTuple):
     """Where a phrase's cause held."""
 
     share: float  # of the phrase's requests; the median of the runs that have the cause
-    runs: int = 0  # how many have it, if they are under half of those with the phrase; otherwise 0
+    rare_runs: int | None = None  # how many runs have it, only if they are under half of those with the phrase
 
 
 def extent_of(topic_harms: TopicHarms) -> Extent:
@@ -29,7 +29,7 @@ def extent_of(topic_harms: TopicHarms) -> Extent:
     if not shares:
         return Extent(topic_harms.harm.cause_share)
     is_rare = 2 * len(shares) < len(topic_harms.by_run)
-    return Extent(median(shares), runs=len(shares) if is_rare else 0)
+    return Extent(median(shares), rare_runs=len(shares) if is_rare else None)
 
 
 def _share_with(cause: Cause, in_run: RunTopic) -> float:
@@ -54,7 +54,7 @@ def covering_outages(cell: DesignCell) -> dict[Topic, Outage]:
     topics = [
         topic_harms
         for topic_harms in cell.with_own_phrase
-        if topic_harms.topic in WITH_CAUSES and not topic_harms.harm.is_unknown
+        if topic_harms.topic in TOPICS_WITH_CAUSES and not topic_harms.harm.is_unknown
     ]
     covering: dict[Topic, Outage] = {}
     for outage in cell.outages:

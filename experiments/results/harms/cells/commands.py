@@ -9,7 +9,7 @@ from typing import NamedTuple
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.store.summary import SCHEDULE, CommandRecord
 
 OUTCOMES = ("done", "undone")  # the aspects of these statements

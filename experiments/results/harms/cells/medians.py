@@ -18,8 +18,9 @@ from msgspec.structs import asdict, replace
 
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell, RunTopic
+from splitbrain.experiments.results.harms.measure.main_cause import without_names
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
-from splitbrain.experiments.results.store.harms import Harm, Ongoing, Outage, Topic
+from splitbrain.experiments.results.store.harms import Cause, Harm, Ongoing, Outage, Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 
@@ -51,11 +52,11 @@ class MedianOutage(Outage, frozen=True, kw_only=True):
 
 
 class TopicHarms(NamedTuple):
-    """What a cell states on one topic."""
+    """The harms of one topic, such as the failed requests, over all runs of a design."""
 
     by_run: tuple[RunTopic, ...]  # the topic in each run that has it
     example: RunTopic
-    clauses: tuple[Harm, ...]  # the medians of the runs' clauses
+    clauses: tuple[Harm, ...]  # medians: for the users who were harmed longest, and for any others
     is_in_all_runs: bool
     rare_clauses: tuple[Harm, ...] = ()  # each run's clause on further users, if under half of the runs have one
 
@@ -101,15 +102,17 @@ def median_topic(by_run: Sequence[RunTopic], all_runs: int) -> TopicHarms:
     """The medians of a topic, which `by_run` has for some of `all_runs` runs."""
     first_clauses = [in_run.harm for in_run in by_run]
     example = by_run[example_index(first_clauses)]
-    topic_harms = TopicHarms(
-        tuple(by_run), example, (median_harm(first_clauses),), is_in_all_runs=len(by_run) == all_runs
-    )
+    clauses = [median_harm(first_clauses)]
 
     second_clauses = [clause for in_run in by_run if (clause := _on_further_users(in_run, example.harm))]
     unharmed_runs = len(by_run) - len(second_clauses)
+    rare_clauses = []
     if unharmed_runs > len(second_clauses):  # their median is 0
-        return topic_harms._replace(rare_clauses=tuple(second_clauses))
-    return topic_harms._replace(clauses=(topic_harms.harm, median_harm(second_clauses, unharmed_runs)))
+        rare_clauses = second_clauses
+    else:
+        clauses.append(median_harm(second_clauses, unharmed_runs))
+    is_in_all_runs = len(by_run) == all_runs
+    return TopicHarms(tuple(by_run), example, tuple(clauses), is_in_all_runs, tuple(rare_clauses))
 
 
 def _on_further_users(in_run: RunTopic, example: Harm) -> Harm | None:
@@ -196,7 +199,35 @@ def users_elsewhere(harm: Harm) -> Sequence[tuple[UserGroup, ...]]:
     return harm.users_elsewhere if isinstance(harm, MedianHarm) else ()
 
 
-def median_outage(outages: Sequence[Outage]) -> MedianOutage:
+def median_outages(run_cells: Sequence[RunCell], causes: Iterable[Cause]) -> list[MedianOutage]:
+    """For each cause, whichever servers it names, the medians of the cluster's outages. Those of a run are joined."""
+    medians = []
+    for cause in dict.fromkeys(map(without_names, causes)):
+        by_run = []
+        for run_cell in run_cells:
+            if with_cause := [outage for outage in run_cell.outages if without_names(outage.cause) == cause]:
+                by_run.append(_joined(with_cause))
+        if by_run:
+            medians.append(_median_outage(by_run))
+    return medians
+
+
+def _joined(outages: Sequence[Outage]) -> Outage:
+    """One outage with the spans and the total length of several, which are in order of time."""
+    joined = outages[0]
+    for later in outages[1:]:
+        joined = replace(
+            later,
+            spans_ms=joined.spans_ms + later.spans_ms,
+            length_ms=joined.length_ms + later.length_ms,
+            is_failover=False,
+            stalled_leaders=tuple(dict.fromkeys(joined.stalled_leaders + later.stalled_leaders)),
+            is_of_some_keys=joined.is_of_some_keys or later.is_of_some_keys,
+        )
+    return joined
+
+
+def _median_outage(outages: Sequence[Outage]) -> MedianOutage:
     """The medians of an outage of the cluster, over the runs that have it."""
     example = sorted(outages, key=lambda outage: outage.length_ms)[len(outages) // 2]
     lasts_to_end = _in_half(outage.lasts_to_end for outage in outages)

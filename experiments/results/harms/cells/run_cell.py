@@ -18,6 +18,7 @@ from splitbrain.experiments.results.store.harms import (
     LateTime,
     Ongoing,
     Outage,
+    StepRow,
     Topic,
 )
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects, StepRecord, Summary
@@ -42,18 +43,20 @@ class RunCell(NamedTuple):
 
     @property
     def summary(self) -> Summary:
-        _, summary = self.run
-        return summary
+        return self.run.summary
 
     @property
     def impact(self) -> Impact:
-        return self.summary.impact or Impact()
+        return self.run.impact
+
+    @property
+    def step_rows(self) -> list[StepRow]:
+        return [self.impact.rows[number - 1] for number in self.rows]  # rows are numbered from 1
 
     @property
     def step_count(self) -> int:
         """How many steps of the run's fault schedule the cell covers."""
-        covered_rows = [self.impact.rows[number - 1] for number in self.rows]  # rows are numbered from 1
-        return sum(len(row.steps) for row in covered_rows)
+        return sum(len(row.steps) for row in self.step_rows)
 
     @property
     def first_start_losses(self) -> list[FirstStartLoss]:
@@ -62,9 +65,11 @@ class RunCell(NamedTuple):
     @property
     def commands(self) -> list[CommandRecord]:
         """The operator's commands that the steps of the cell gave."""
-        commands = (self.summary.effects or Effects()).commands or ()
+        commands = (self.summary.effects or Effects()).commands
+        if not commands:
+            return []
         row_by_label: dict[str, int] = {}
-        for number, row in enumerate(self.impact.rows if commands else (), 1):
+        for number, row in enumerate(self.impact.rows, 1):
             row_by_label |= {label: number for step in row.steps for label in step.labels}
         row_by_place: dict[str, int | None] = {}
         covered = []

@@ -1,5 +1,7 @@
 """Decides which numbers of a harm are stated. Phrases and blocks both ask here, so they show the same ones."""
 
+from collections.abc import Iterable, Iterator
+
 from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.cells.run_cell import RunTopic
 from splitbrain.experiments.results.harms.cells.words import FEW
@@ -7,8 +9,8 @@ from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
 
 NEARLY_ALL = 0.95  # a part with this share of a time is not stated apart from the whole
 FAR_LONGER = 8  # a longest latency of so many times the median would mislead alone, so the median is stated too
-# The worst run's loss or time without answers is stated if it exceeds the median by this factor, and a time by this.
-WORST_FACTOR, WORST_EXCESS_MS = 1.5, 500
+WORST_FACTOR = 1.5  # the worst run's loss or time without answers is stated if it is so many times the median
+WORST_EXCESS_MS = 500  # a time must also be so much longer
 
 
 def has_less_throughput(harm: Harm) -> bool:
@@ -60,7 +62,11 @@ def worst_failures(failures: TopicHarms) -> int | None:
     return most_failed if most_failed >= 2 * failures.total + FEW else None
 
 
-def worst_loss(loss: TopicHarms) -> RunTopic | None:
-    """The loss or doubling of the worst run, if that is far more than the median."""
-    worst = max(loss.by_run, key=lambda in_run: in_run.harm.count)
-    return worst if worst.harm.count >= WORST_FACTOR * loss.harm.count else None
+def worst_losses(topics: Iterable[TopicHarms]) -> Iterator[RunTopic]:
+    """For each known loss or doubling among some topics, that of the worst run, if it is far more than the median."""
+    for loss in topics:
+        if loss.topic not in ("lost", "doubled") or loss.harm.is_unknown:
+            continue
+        worst = max(loss.by_run, key=lambda in_run: in_run.harm.count)
+        if worst.harm.count >= WORST_FACTOR * loss.harm.count:
+            yield worst

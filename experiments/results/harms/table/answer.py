@@ -1,7 +1,8 @@
 """A design's worst cell in a table of harms, and what remains of that table without requests."""
 
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.statements import Statement, untested_statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
+from splitbrain.experiments.results.harms.cells.statements import untested_statement
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.harms.table.layout import STYLES

@@ -21,7 +21,8 @@ from splitbrain.experiments.results.harms.cells.design_cell import (
     DesignCell,
 )
 from splitbrain.experiments.results.harms.cells.lag_words import lag_line
-from splitbrain.experiments.results.harms.cells.statements import NOT_TESTED, Statement, passed_checks, statements_of
+from splitbrain.experiments.results.harms.cells.statement import Statement
+from splitbrain.experiments.results.harms.cells.statements import NOT_TESTED, passed_checks, statements_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -229,12 +230,12 @@ def untested_count(*tables: HarmTable) -> str:
 
 
 def cell_of(
-    design_cell: DesignCell | None, usual: DesignCell, *, is_whole: bool = False, why_not: str = ""
+    design_cell: DesignCell | None, usual: DesignCell, *, lists_each_harm: bool = False, why_not: str = ""
 ) -> HarmCell:
     """The cell of a design under a failure. If it states no harm to users, it says `no harm` or the like.
 
     Args:
-        is_whole: the cell has a phrase for each harm, not for each kind.
+        lists_each_harm: the cell has a phrase for each harm, not for each kind.
         why_not: the reason for which there is no result, unless the design only lacks the place.
     """
     if design_cell is None:
@@ -242,14 +243,14 @@ def cell_of(
             "not run", "fine", note=why_not or "this design has no such server, link or region", caption="not run"
         )
         return HarmCell(None, (not_run,))
-    return cell_of_result(design_cell, usual, is_whole=is_whole, may_have_grave_harm=False)
+    return cell_of_result(design_cell, usual, lists_each_harm=lists_each_harm, may_have_grave_harm=False)
 
 
 def cell_of_result(
-    design_cell: DesignCell, usual: DesignCell, *, is_whole: bool, may_have_grave_harm: bool
+    design_cell: DesignCell, usual: DesignCell, *, lists_each_harm: bool, may_have_grave_harm: bool
 ) -> HarmCell:
     """The cell of a result that exists. `may_have_grave_harm` keeps it from saying that there was no harm."""
-    statements = statements_of(design_cell, is_whole=is_whole)
+    statements = statements_of(design_cell, lists_each_harm=lists_each_harm)
     if _lacks_word_on_users(design_cell, statements):
         opening = _instead_of_harm(design_cell, usual, may_have_grave_harm=may_have_grave_harm)
         if opening:
@@ -276,7 +277,7 @@ def _instead_of_harm(design_cell: DesignCell, usual: DesignCell, *, may_have_gra
     """
     if any(run_cell.summary.lost_clients for run_cell in design_cell.run_cells):
         return CLIENTS_LOST
-    step_rows = [run_cell.impact.rows[number - 1] for run_cell in design_cell.run_cells for number in run_cell.rows]
+    step_rows = [row for run_cell in design_cell.run_cells for row in run_cell.step_rows]
     if step_rows and not any(row.has_requests for row in step_rows):
         return NO_REQUESTS
     if any(run_cell.machine_late for run_cell in design_cell.run_cells):
@@ -291,14 +292,14 @@ def _instead_of_harm(design_cell: DesignCell, usual: DesignCell, *, may_have_gra
     return ALL_ANSWERED if may_have_grave_harm else NO_HARM
 
 
-def start_row(designs: Sequence[DesignCell], *, is_whole: bool = False) -> HarmRow | None:
+def start_row(designs: Sequence[DesignCell], *, lists_each_harm: bool = False) -> HarmRow | None:
     """The row of the requests that failed before each cluster's first answer; None if none did."""
     if not any(start.topics for start in designs):
         return None
     cells = []
     for start in designs:
         if start.topics:
-            cells.append(HarmCell(start, (*statements_of(start, is_whole=is_whole), NOT_READY)))
+            cells.append(HarmCell(start, (*statements_of(start, lists_each_harm=lists_each_harm), NOT_READY)))
         else:
             cells.append(HarmCell(start, (NO_HARM,)))
     return HarmRow((START,), tuple(cells))
@@ -322,12 +323,12 @@ def usual_impact(usual: DesignCell) -> Impact:
     )
 
 
-def usual_cell(usual: DesignCell, *, with_checks: bool, is_whole: bool = False) -> HarmCell:
+def usual_cell(usual: DesignCell, *, with_checks: bool, lists_each_harm: bool = False) -> HarmCell:
     """The cell of a design without faults: its latencies, its throughput, and what is wrong even then."""
     impact = usual_impact(usual)
     statements = [Statement(text, "waits", has_column=True) for text in words.usual_wait_texts(impact)]
     statements += [Statement(text, "throughput", has_column=True) for text in words.usual_throughput_texts(impact)]
-    statements += statements_of(usual, is_whole=is_whole)
+    statements += statements_of(usual, lists_each_harm=lists_each_harm)
     if with_checks:
         statements += passed_checks([run_cell.summary for run_cell in usual.run_cells])
     if not statements:

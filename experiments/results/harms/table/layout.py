@@ -8,7 +8,7 @@ from itertools import zip_longest
 from rich.cells import cell_len
 from rich.text import Text
 
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable
 
 STYLES = {

@@ -13,7 +13,7 @@ from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.captions import captioned, has_failure_total
 from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.statements import Statement
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.table.alike_places import NOT_DRAWN, joined_places, without_harmless_places
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.harms.table.layout import (

@@ -14,7 +14,8 @@ from splitbrain.experiments.results.harms.cells.design_cell import (
 )
 from splitbrain.experiments.results.harms.cells.grave_phrases import lost_later_text
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
-from splitbrain.experiments.results.harms.cells.statements import Statement, passed_checks, statements_of
+from splitbrain.experiments.results.harms.cells.statement import Statement
+from splitbrain.experiments.results.harms.cells.statements import passed_checks, statements_of
 from splitbrain.experiments.results.harms.measure.severity import is_grave
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.harm_table import (
@@ -43,16 +44,18 @@ from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import MOST_STEP_ROWS
 
 
-def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = False) -> HarmTable:
+def table_by_fault(designs: Mapping[str, Sequence[Run]], *, lists_each_harm: bool = False) -> HarmTable:
     """The table of runs without scenarios: a row for each step, in order. Each design must have a run.
 
     Args:
-        is_whole: cells have a phrase for each harm, not for each kind.
+        lists_each_harm: cells have a phrase for each harm, not for each kind.
     """
     columns = list(designs.values())
     all_runs = [run for runs in columns for run in runs]
     usual_design_cells = [before_faults(runs) for runs in columns]
-    usual_cells = [usual_cell(usual, with_checks=False, is_whole=is_whole) for usual in usual_design_cells]
+    usual_cells = [
+        usual_cell(usual, with_checks=False, lists_each_harm=lists_each_harm) for usual in usual_design_cells
+    ]
 
     # If every run can hide a loss, the line below the table says so for all cells.
     all_may_hide = all(hides_losses(run) for run in all_runs)
@@ -64,22 +67,22 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     return HarmTable(
         designs=tuple(designs),
         usual=HarmRow((CALM,), tuple(usual_cells)),
-        rows=tuple(_step_rows(columns, usual_design_cells, is_whole=is_whole)),
+        rows=tuple(_step_rows(columns, usual_design_cells, lists_each_harm=lists_each_harm)),
         checks=HarmRow((CHECKS,), tuple(checks_cells)) if has_checks else None,
-        start=start_row([at_the_start(runs) for runs in columns], is_whole=is_whole),
+        start=start_row([at_the_start(runs) for runs in columns], lists_each_harm=lists_each_harm),
         loss_proof=loss_proof_of(all_runs),
         is_by_step=True,
     )
 
 
 def _step_rows(
-    columns: Sequence[Sequence[Run]], usual_cells: Sequence[DesignCell], *, is_whole: bool
+    columns: Sequence[Sequence[Run]], usual_cells: Sequence[DesignCell], *, lists_each_harm: bool
 ) -> Iterator[HarmRow]:
     """A row for each step of the schedules, or a single row for all steps if they are too many."""
 
     def cells_of(design_cells: Sequence[DesignCell]) -> tuple[HarmCell, ...]:
         designs = zip(design_cells, usual_cells, strict=True)
-        return tuple(_step_cell(design_cell, usual, is_whole=is_whole) for design_cell, usual in designs)
+        return tuple(_step_cell(design_cell, usual, lists_each_harm=lists_each_harm) for design_cell, usual in designs)
 
     all_runs = [run for runs in columns for run in runs]
     matches = matched_rows(all_runs)  # each has one step as it appears in every run
@@ -108,14 +111,14 @@ def _lacks_step_rows(summary: Summary) -> bool:
     return impact is not None and impact.disturbed_from_ms is not None and not impact.rows
 
 
-def _step_cell(design_cell: DesignCell, usual: DesignCell, *, is_whole: bool) -> HarmCell:
+def _step_cell(design_cell: DesignCell, usual: DesignCell, *, lists_each_harm: bool) -> HarmCell:
     """The cell of a design in the row of a step."""
     if design_cell.lacks_step:
         return HarmCell(design_cell, tuple(statements_of(design_cell)) or (NO_STEP,))
     # A failed check or a loss may come from any step, so then no step's cell may say that there was no harm.
     harms_of_all_steps = (harm for run_cell in design_cell.run_cells for harm in run_cell.impact.harms)
     has_grave_harm = any(is_grave(harm) for harm in harms_of_all_steps)
-    cell = cell_of_result(design_cell, usual, is_whole=is_whole, may_have_grave_harm=has_grave_harm)
+    cell = cell_of_result(design_cell, usual, lists_each_harm=lists_each_harm, may_have_grave_harm=has_grave_harm)
     return cell._replace(statements=(*cell.statements, *_lost_later(design_cell)))
 
 

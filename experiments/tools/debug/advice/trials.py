@@ -7,7 +7,7 @@ A trial is one change with its runs. It is offered to the user if it reduces a h
 from collections.abc import Mapping, Sequence
 from itertools import combinations
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
@@ -17,7 +17,6 @@ from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.users.measures import DOWNTIME, FAILOVER, FINAL_OUTAGE, OUTCOMES, SERVED, STALE
 from splitbrain.experiments.results.harms.cells.design_cell import (
-    Aspect,
     DesignCell,
     before_faults,
     whole,
@@ -25,7 +24,7 @@ from splitbrain.experiments.results.harms.cells.design_cell import (
 )
 from splitbrain.experiments.results.harms.runs import against_calm
 from splitbrain.experiments.results.store import Summary, open_run
-from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.harms import Impact, Kind
 from splitbrain.experiments.tools.debug.advice.changes import changes_for
 from splitbrain.experiments.tools.debug.advice.design import Design, Plans
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
@@ -34,6 +33,8 @@ from splitbrain.experiments.tools.debug.advice.safety import objections
 SEEDS = 3
 CHANGES = 4  # how many are tried
 MOST_CHANGES = 8  # the limit if a user's class has many times, since each of those is worth a trial
+
+HarmKind: TypeAlias = Kind | Literal["outage"]
 
 
 class MeasuredDesign(NamedTuple):
@@ -58,7 +59,7 @@ class Trial(NamedTuple):
     values: Mapping[str, str]  # as in `SettingChange`
     measured: MeasuredDesign | None = None
     verdict: SideVerdict | None = None  # against the unchanged design
-    better_in: tuple[Aspect, ...] = ()  # the unchanged design's harms that its gains concern
+    better_in: tuple[HarmKind, ...] = ()  # the unchanged design's harms that its gains concern
     objections: tuple[str, ...] = ()  # see `safety.py`
 
     @property
@@ -142,14 +143,14 @@ def _trial(values: Mapping[str, str], unchanged: MeasuredDesign, changed: Measur
     sides = [unchanged.side("the unchanged design"), changed.side("this")]
     comparison = compare_sides(sides, with_shift=False, brief=True)
     (verdict,) = verdicts_of(comparison)
-    harm_kinds: list[Aspect] = [topic_harms.harm.kind for topic_harms in unchanged.faulty.worst_first]
+    harm_kinds: list[HarmKind] = [topic_harms.harm.kind for topic_harms in unchanged.faulty.worst_first]
     harm_kinds.append("outage")
     gained_kinds = {_kind_of(gain, has_failures="failed" in harm_kinds) for gain in verdict.gains}
     better_in = tuple(kind for kind in dict.fromkeys(harm_kinds) if kind in gained_kinds)
     return Trial(values, changed, verdict, better_in, objections(unchanged.impacts, changed.impacts))
 
 
-def _kind_of(gain: Finding, *, has_failures: bool) -> Aspect | None:
+def _kind_of(gain: Finding, *, has_failures: bool) -> HarmKind | None:
     """The kind of harm that a gain reduces; None for a gain in an expectation or a named metric."""
     if gain.kind == "check":
         return "check"
