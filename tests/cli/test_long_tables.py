@@ -11,9 +11,10 @@ from splitbrain.experiments.cli import cli
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.table.alike_places import joined_places
-from splitbrain.experiments.results.harms.table.lines import STEPS, fitted_lines
+from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.harms.table.row_strips import row_strips
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.strip_layout import STEPS
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.results.survival.harm_table import harm_table

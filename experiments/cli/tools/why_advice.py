@@ -12,15 +12,8 @@ from rich.text import Text
 from splitbrain.experiments.compare.answer.sentences import clause, quoted, sentence
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statements import statements_of
-from splitbrain.experiments.results.harms.table.harm_table import (
-    CALM,
-    FAULTS,
-    NOT_CHECKED,
-    HarmCell,
-    cell_of,
-    checks_losses,
-    usual_cell,
-)
+from splitbrain.experiments.results.harms.table.harm_cells import cell_of, usual_cell
+from splitbrain.experiments.results.harms.table.harm_table import CALM, FAULTS, NOT_CHECKED, HarmCell, checks_losses
 from splitbrain.experiments.results.harms.table.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.results.store import StoreError

@@ -3,7 +3,8 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable, cell_of, usual_cell
+from splitbrain.experiments.results.harms.table.harm_cells import cell_of, usual_cell
+from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable
 from splitbrain.experiments.results.survival.table import Scenario, Survival
 
 

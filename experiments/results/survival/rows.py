@@ -13,16 +13,8 @@ from splitbrain.experiments.results.harms.cells.commands import command_statemen
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, at_the_start
 from splitbrain.experiments.results.harms.cells.statements import untested_statement
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.harm_table import (
-    CALM,
-    HarmCell,
-    HarmRow,
-    HarmTable,
-    cell_of,
-    loss_proof_of,
-    start_row,
-    usual_cell,
-)
+from splitbrain.experiments.results.harms.table.harm_cells import cell_of, start_row, usual_cell
+from splitbrain.experiments.results.harms.table.harm_table import CALM, HarmCell, HarmRow, HarmTable, loss_proof_of
 
 Places: TypeAlias = Mapping[str, DesignCell]  # of one design, by name; "" if the failure has no places
 

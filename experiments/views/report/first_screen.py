@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.answer import has_requests, without_users
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
@@ -60,8 +59,8 @@ def harms_of(columns: Sequence[Runs]) -> HarmTable | None:
 
 def harms_table(harms: HarmTable | None) -> Markup | None:
     """The table that `harms_of` gives, as the terminal shows it."""
-    if harms and not has_requests(harms):
-        harms = without_users(harms)
+    if harms and not harms.has_requests:
+        harms = harms.without_users()
     return harms_view.drawn(harms) if harms else None
 
 

@@ -9,7 +9,7 @@ from rich.text import Text
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table import answer, layout
+from splitbrain.experiments.results.harms.table import layout
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
 from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
@@ -66,7 +66,7 @@ class HarmsView(NamedTuple):
             if variants
             else HarmTable((), HarmRow((), ()), ())
         )
-        return cls(table, list(map(first_leaders, variants.values())), naming, answer.has_requests(table), width)
+        return cls(table, list(map(first_leaders, variants.values())), naming, table.has_requests, width)
 
     def table_lines(
         self, metrics: Sequence[MetricRow] = (), *, ending: Ending = NO_ENDING, in_words: bool = False
@@ -76,7 +76,7 @@ class HarmsView(NamedTuple):
         checks, more = self.table.checks and _without_notes(self.table.checks), tuple(map(_of_metric, metrics))
         table = ending.with_numbers(self.table._replace(checks=checks, more=more))
         if not self.has_requests:
-            if (of_cluster := answer.without_users(table)) is None:
+            if (of_cluster := table.without_users()) is None:
                 return []
             table = of_cluster
         if len(table.designs) <= MOST_SIDE_BY_SIDE:

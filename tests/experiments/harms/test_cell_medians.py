@@ -8,7 +8,7 @@ from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, b
 from splitbrain.experiments.results.harms.cells.run_parts import in_row
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.harm_table import usual_cell
+from splitbrain.experiments.results.harms.table.harm_cells import usual_cell
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
 from splitbrain.experiments.results.store.harms import DELIVERY, Exit, Ongoing, Reply
 from splitbrain.experiments.results.store.timeline import UserGroup

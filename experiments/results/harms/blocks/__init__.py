@@ -1,26 +1,33 @@
 """Draws the table of harms for many designs: each of its rows becomes a block, with a row for each design.
 
-A block has the facts of its cells, from the same `Result`. A statement either has columns, or is repeated in a remark
-below them. Start with builder.py.
+A block has the facts of its cells. A statement either has columns, or is repeated in a remark below them.
+Start with builder.py.
 
 Terms
     entry    what a column shows for one design
     group    the columns under one title, such as `no answers`; it may have a narrower form
     remark   a phrase on one design that no column shows, such as a cause
+    band     groups that stand side by side; those of a block that is too wide continue in a further one
 
 The data
     block.py         blocks, groups, columns and entries
-    builder.py       makes the blocks of a table (cell.py: what a group reads of a design)
+    builder.py       makes the blocks of a table
+    cell.py          what a group reads of a design
     worst_places.py  one block for all the places of a failure
     failures.py      the groups for failed and refused requests, and for the time without answers
     answers.py       those for less throughput, slow answers and stale reads
     cluster.py       those for losses, doubles, checks and the leader
-    commands.py      that for the outcomes of an operator's commands
     usual.py         those for the latency and the throughput without a fault
-    worst_run.py     that for the worst seed (during.py: those for the metrics of a fault's time)
-    by_users.py      splits a column where users fare differently (crowds.py: who shares a column)
+    during.py        those for the metrics of a fault's time
+    commands.py      that for the outcomes of an operator's commands
+    worst_run.py     that for the worst seed
+    by_users.py      splits a column where users fare differently
+    user_sets.py     which users share a column
 
 Drawing them
-    arranged.py      merges equal rows, and joins remarks (bands.py: fits the groups to a width, by widths.py)
-    lines.py         for a terminal (markdown.py: for a pull request)
+    arranged.py      merges equal rows, and joins remarks
+    bands.py         fits the groups to a width
+    widths.py        how wide they are
+    lines.py         for a terminal
+    markdown.py      for a pull request
 """

@@ -1,4 +1,8 @@
-"""Fits the groups of a block to a width. Those that can't stand side by side continue below, in a further *band*."""
+"""Fits a block to a width.
+
+Its columns come in *groups*, each under one title, and a group may have narrower *forms*. Groups that can't stand side
+by side even in those continue below, in a further *band*.
+"""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -16,6 +20,10 @@ class _Choice(NamedTuple):
     """The forms that a group may take, from the widest to the narrowest."""
 
     forms: Sequence[Group]
+
+    @property
+    def widest(self) -> Group:
+        return self.forms[0]
 
     @property
     def narrowest(self) -> Group:
@@ -57,6 +65,7 @@ def _name_width(block: Block, width: int) -> int:
 
 
 def _choice(group: Group, room: int) -> _Choice:
+    """A group that prefers a further band to being narrowed keeps its widest form, if that fits at all."""
     if group.prefers_band and _fits([group], room):
         return _Choice([group])
     return _Choice(group.forms)
@@ -65,10 +74,15 @@ def _choice(group: Group, room: int) -> _Choice:
 def _fitted(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:
     """Optional groups are the first to go, so they stay only if no other had to be narrowed or moved."""
     widened = [_widened(band, room) for band in bands]
-    required = [(choice, group) for choice, group in zip(bands[0], widened[0], strict=True) if not choice.is_optional]
-    if len(bands) == 1 and all(group is choice.forms[0] for choice, group in required):
+    first_band = zip(bands[0], widened[0], strict=True)
+    is_narrowed = any(form is not choice.widest and not choice.is_optional for choice, form in first_band)
+    if len(bands) == 1 and not is_narrowed:
         return widened
-    return [_widened([choice for choice in band if not choice.is_optional], room) for band in bands]
+    without_optional = []
+    for band in bands:
+        required = [choice for choice in band if not choice.is_optional]
+        without_optional.append(_widened(required, room))
+    return without_optional
 
 
 def _widened(band: Sequence[_Choice], room: int) -> list[Group]:

@@ -10,7 +10,6 @@ from splitbrain.experiments.results.harms.blocks.during import during_groups
 from splitbrain.experiments.results.harms.blocks.worst_run import worst_run_groups
 from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.table.answer import has_requests, without_users
 from splitbrain.experiments.results.harms.table.harm_table import (
     CALM,
     CHECKS,
@@ -28,8 +27,8 @@ DOUBTS = ("unknown", "untested")  # the aspects of statements that must not pass
 def blocks_of(table: HarmTable) -> list[Block]:
     """The blocks in the order of the rows. The row `at the end` has none, since it is about whole runs."""
     rows = table.all_rows
-    if not has_requests(table):
-        of_cluster = without_users(table)
+    if not table.has_requests:
+        of_cluster = table.without_users()
         rows = of_cluster.all_rows if of_cluster else ()
     return [block_of(row, table) for row in rows if row.title != CHECKS]
 
@@ -40,10 +39,8 @@ def block_of(row: HarmRow, table: HarmTable) -> Block:
         cells = [BlockCell(cell.design_cell) for cell in row.cells]
         all_cells = cells
     else:
-        cells = [
-            BlockCell(cell.design_cell, usual.design_cell)
-            for cell, usual in zip(row.cells, table.usual.cells, strict=True)
-        ]
+        with_usual = zip(row.cells, table.usual.cells, strict=True)
+        cells = [BlockCell(cell.design_cell, usual_cell.design_cell) for cell, usual_cell in with_usual]
         all_cells = [BlockCell(cell.design_cell) for failure in table.rows for cell in failure.cells]
     groups = [*(_usual_groups(cells) if row.title == CALM else ()), *_harm_groups(cells, all_cells)]
     block = Block(row.heading, table.designs, tuple(groups), words=())

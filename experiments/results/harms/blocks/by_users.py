@@ -5,15 +5,15 @@ from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Column, Entry, Group, Remark
 from splitbrain.experiments.results.harms.blocks.cell import BlockCell
-from splitbrain.experiments.results.harms.blocks.crowds import Crowd, named_crowds
+from splitbrain.experiments.results.harms.blocks.user_sets import UserSet, named_user_sets
 from splitbrain.experiments.results.harms.cells.medians import TopicHarms, users_elsewhere
 from splitbrain.experiments.results.harms.cells.phrases import READS, Wording
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import Harm, Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
 
-MOST_HARMED_CROWDS = 4  # with more, a single column that names the users is easier to read
-MOST_BESIDE_SPARED = 2  # harmed crowds; beside more, a column of zeros takes more room than it is worth
+MOST_HARMED_USER_SETS = 4  # with more, a single column that names the users is easier to read
+MOST_BESIDE_SPARED = 2  # harmed sets of users; beside more, a column of zeros takes more room than it is worth
 SOME = Entry("some")  # for harmed users beyond the two clauses of a cell
 
 
@@ -41,16 +41,17 @@ class Clauses(NamedTuple):
     @property
     def in_runs(self) -> str:
         """The suffix of a remark: ` in 2 of 5 runs`, or none."""
-        return self.cell.in_runs(self.topic_harms.runs if self.topic_harms else 0)
+        return self.cell.in_runs(self.topic_harms.runs) if self.topic_harms else ""
 
     def of_runs(self, entry: Entry) -> Entry:
-        return self.cell.of_runs(entry, self.topic_harms.runs if self.topic_harms else 0)
+        """The entry, followed by `in 2/5 runs` if only some runs have the topic."""
+        return self.cell.of_runs(entry, self.topic_harms.runs) if self.topic_harms else entry
 
 
 def with_columns(
     group: Group, designs: Sequence[Clauses], everyone: Collection[UserGroup], entry_of: Callable[[Harm], Entry]
 ) -> Group:
-    """A group in three forms: a column for each crowd, one column that names the users, and one of bare numbers."""
+    """A group in three forms: a column for each set of users, one that names the users, and one of bare numbers."""
     bare, named = _single_columns(designs, entry_of)
     narrowest = group._replace(columns=(bare,), remarks=(*group.remarks, *_clause_remarks(designs, first=0)))
     is_by_users = any(_users_words(design, harm) for design in designs for harm in design.harms)
@@ -60,14 +61,14 @@ def with_columns(
         narrower=narrowest if named != bare else None,
         is_by_users=is_by_users,
     )
-    crowds = _crowds_of_clauses(designs, everyone)
-    if not crowds:
+    user_sets = _user_sets_of_clauses(designs, everyone)
+    if not user_sets:
         return single
     columns = []
-    for name, crowd in crowds.items():
-        columns.append(Column(name, tuple(_entry(design, crowd, entry_of) for design in designs)))
+    for name, user_set in user_sets.items():
+        columns.append(Column(name, tuple(_entry(design, user_set, entry_of) for design in designs)))
     harmed = [column for column in columns if not {ZERO, BLANK}.issuperset(column.entries)]
-    if len(columns) == 1 or len(harmed) > MOST_HARMED_CROWDS:
+    if len(columns) == 1 or len(harmed) > MOST_HARMED_USER_SETS:
         return single
     spared = [column for column in columns if column not in harmed] if len(harmed) <= MOST_BESIDE_SPARED else []
     return single._replace(columns=(*harmed, *spared), remarks=group.remarks, narrower=single)
@@ -104,7 +105,7 @@ def _time(design: Clauses, harm: Harm) -> str:
 def _clause_remarks(designs: Sequence[Clauses], *, first: int) -> Iterator[Remark]:
     """The clauses that a single column leaves out, wholly or in part: those from the index `first` on."""
     for index, design in enumerate(designs):
-        for number, harm in list(enumerate(design.harms))[first:]:
+        for number, harm in enumerate(design.harms[first:], first):
             if number == 0 and not _users_words(design, harm) and not _time(design, harm):
                 continue
             wording = design.wording
@@ -113,8 +114,8 @@ def _clause_remarks(designs: Sequence[Clauses], *, first: int) -> Iterator[Remar
             yield Remark(index, f"also {text}" if number else text)
 
 
-def _crowds_of_clauses(designs: Sequence[Clauses], everyone: Collection[UserGroup]) -> dict[str, Crowd] | None:
-    """The crowds that no design's clauses tell apart; None if columns for them would state what no cell does."""
+def _user_sets_of_clauses(designs: Sequence[Clauses], everyone: Collection[UserGroup]) -> dict[str, UserSet] | None:
+    """The sets of users that no design's clauses tell apart; None if columns for them would state what no cell does."""
     clauses = [harm for design in designs for harm in design.harms]
     if any(map(users_elsewhere, clauses)):  # the region changes with the seed, so the median is of none of them
         return None
@@ -124,24 +125,30 @@ def _crowds_of_clauses(designs: Sequence[Clauses], everyone: Collection[UserGrou
         with_both = (design for design, users in harmed if group in users and other in users)
         return all(design.of([group]) is design.of([other]) for design in with_both)
 
-    crowds = named_crowds(everyone, are_alike)
+    user_sets = named_user_sets(everyone, are_alike)
+    if user_sets is None:
+        return None
     for harm in clauses:
         # An outage holds for each of its users. A share is that of all of them together.
-        if crowds and not harm.is_total and sum(not crowd.isdisjoint(harm.users) for crowd in crowds.values()) > 1:
+        harmed_sets = [users for users in user_sets.values() if users.intersection(harm.users)]
+        if len(harmed_sets) > 1 and not harm.is_total:
             return None
-    return crowds
+    return user_sets
 
 
-def _entry(design: Clauses, crowd: Crowd, entry_of: Callable[[Harm], Entry]) -> Entry:
-    if harm := design.of(crowd):
+def _entry(design: Clauses, user_set: UserSet, entry_of: Callable[[Harm], Entry]) -> Entry:
+    if harm := design.of(user_set):
         return design.of_runs(entry_of(harm).followed_by(_time(design, harm)))
-    if crowd.isdisjoint(design.cell.users):
+    if user_set.isdisjoint(design.cell.users):
         return BLANK
-    if design.topic_harms and _harms_in_most_runs(design.topic_harms, crowd):
+    if design.topic_harms and _harms_in_most_runs(design.topic_harms, user_set):
         return SOME
-    return design.cell.unharmed(design.topic, crowd)
+    return design.cell.unharmed(design.topic, user_set)
 
 
-def _harms_in_most_runs(topic_harms: TopicHarms, crowd: Crowd) -> bool:
-    runs = [in_run for in_run in topic_harms.by_run if any(crowd.intersection(harm.users) for harm in in_run.harms)]
-    return 2 * len(runs) >= len(topic_harms.by_run)
+def _harms_in_most_runs(topic_harms: TopicHarms, user_set: UserSet) -> bool:
+    harmed_runs = 0
+    for in_run in topic_harms.by_run:
+        if any(user_set.intersection(harm.users) for harm in in_run.harms):
+            harmed_runs += 1
+    return 2 * harmed_runs >= topic_harms.runs

@@ -7,6 +7,7 @@ from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Entry
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.cells.phrases import Wording
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.store.harms import Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -16,25 +17,26 @@ AS_USUAL = Entry("as usual")
 
 
 class BlockCell(NamedTuple):
-    """A design's result in one row of the table of harms."""
+    """What a design suffered in one row of the table of harms, beside what it has without faults."""
 
     design_cell: DesignCell | None  # None if it did not run there
-    usual: DesignCell | None = None  # its result without faults; None in that row itself
+    usual: DesignCell | None = None  # None in the row without faults
+
+    @property
+    def run_cells(self) -> tuple[RunCell, ...]:
+        return self.design_cell.run_cells if self.design_cell else ()
 
     @property
     def users(self) -> set[UserGroup]:
-        run_cells = self.design_cell.run_cells if self.design_cell else ()
-        return {group for run_cell in run_cells for group in run_cell.impact.users}
+        return {group for run_cell in self.run_cells for group in run_cell.impact.users}
 
     @property
     def shows_nothing(self) -> bool:
         """Whether its runs say nothing about this failure, so that a 0 would be made up."""
         if self.design_cell is None or self.design_cell.shows_nothing:
             return True
-        return (
-            any(run_cell.summary.impact is None for run_cell in self.design_cell.run_cells)
-            and not self.design_cell.topics
-        )
+        is_unmeasured = any(run_cell.summary.impact is None for run_cell in self.run_cells)
+        return is_unmeasured and not self.design_cell.topics
 
     def on(self, topic: Topic) -> TopicHarms | None:
         return self.design_cell.on(topic) if self.design_cell else None
@@ -49,8 +51,8 @@ class BlockCell(NamedTuple):
 
     def of_runs(self, entry: Entry, count: int) -> Entry:
         """An entry that says so if only some runs have its harm: `27 in 2/5 runs`."""
-        seeds = len(self.design_cell.run_cells) if self.design_cell else 0
-        return entry.followed_by(f"in {count}/{seeds} runs") if 0 < count < seeds else entry
+        all_runs = len(self.run_cells)
+        return entry.followed_by(f"in {count}/{all_runs} runs") if 0 < count < all_runs else entry
 
     def unharmed(self, topic: Topic, users: Collection[UserGroup] = ()) -> Entry:
         """The entry of some users, or all, for whom no harm of a topic began here. It is 0 only if they had none."""
@@ -58,7 +60,7 @@ class BlockCell(NamedTuple):
             return BLANK
         if any(topic_harms.harm.is_unknown and topic_harms.topic == topic for topic_harms in self.design_cell.topics):
             return UNKNOWN
-        earlier = [harm for run_cell in self.design_cell.run_cells for harm in run_cell.ongoing if harm.topic == topic]
+        earlier = [harm for run_cell in self.run_cells for harm in run_cell.ongoing if harm.topic == topic]
         if any(not users or set(harm.users).intersection(users) for harm in earlier):
             return GOES_ON
         if self.usual and (self.usual.on(topic) or _has_usual_requests(self.design_cell, topic)):

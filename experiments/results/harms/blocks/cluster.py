@@ -79,7 +79,9 @@ def _examples(cells: Sequence[BlockCell], *kinds: Kind) -> list[Harm]:
     """One harm for each topic of these kinds that some design is known to have."""
     examples: dict[Hashable, Harm] = {}
     for cell in cells:
-        for topic_harms in cell.design_cell.with_own_phrase if cell.design_cell else ():
+        if cell.design_cell is None:
+            continue
+        for topic_harms in cell.design_cell.with_own_phrase:
             harm = topic_harms.harm
             if harm.kind in kinds and not harm.is_unknown and not harm.lacking:
                 examples.setdefault(identity(harm), harm)
@@ -125,7 +127,7 @@ def _check_entry(example: Harm, cell: BlockCell) -> Entry:
     run_cells = cell.design_cell.run_cells
     if topic_harms := _like(example, cell.design_cell):
         text = "fails, as expected" if topic_harms.harm.is_expected else "fails"
-        return cell.of_runs(Entry(text, len(topic_harms.by_run) / len(run_cells), "bad"), topic_harms.runs)
+        return cell.of_runs(Entry(text, topic_harms.runs / len(run_cells), "bad"), topic_harms.runs)
     verdicts = [run_cell.summary.verdicts.get(example.check) for run_cell in run_cells]
     results = {verdict.valid if verdict else None for verdict in verdicts}
     if False in results:  # the cell has only what this failure added

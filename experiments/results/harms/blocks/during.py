@@ -42,7 +42,7 @@ def _has_slow_requests(cell: BlockCell) -> bool:
 
 def _entry(cell: BlockCell, metric: str) -> Entry:
     """The median over the seeds; blank unless each has a value."""
-    run_cells = cell.design_cell.run_cells if cell.design_cell else ()
+    run_cells = cell.run_cells
     known = [ends for run_cell in run_cells if (ends := _range(run_cell, metric))]
     if not run_cells or len(known) < len(run_cells):
         return BLANK

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from splitbrain.experiments.results.harms.blocks.answers import rate_entry
 from splitbrain.experiments.results.harms.blocks.block import BLANK, Column, Entry, Group
-from splitbrain.experiments.results.harms.blocks.crowds import named_crowds
+from splitbrain.experiments.results.harms.blocks.user_sets import named_user_sets
 from splitbrain.experiments.results.harms.cells.words import are_apart, usual_range_text, usual_users_by_name
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -15,7 +15,7 @@ TITLE = "usual latency"
 
 
 def latency_groups(designs: Sequence[Impact]) -> Iterator[Group]:
-    """A column for each crowd of users whose latencies are close. Its narrower forms have ranges over the regions."""
+    """A column for each set of users whose latencies are close. Its narrower forms have ranges over the regions."""
     waits_ms = [dict(design.usual_waits_ms) for design in designs]
     everyone = {group for of_design in waits_ms for group in of_design}
     if not everyone:
@@ -25,13 +25,13 @@ def latency_groups(designs: Sequence[Impact]) -> Iterator[Group]:
         with_both = (of_design for of_design in waits_ms if group in of_design and other in of_design)
         return not any(are_apart([of_design[group], of_design[other]]) for of_design in with_both)
 
-    crowds = named_crowds(everyone, are_alike)
-    if crowds is None:
+    user_sets = named_user_sets(everyone, are_alike)
+    if user_sets is None:
         yield _by_kind_of_request(designs)
         return
     columns = []
-    for name, crowd in crowds.items():
-        columns.append(Column(name, tuple(_entry(design, crowd) for design in designs)))
+    for name, user_set in user_sets.items():
+        columns.append(Column(name, tuple(_entry(design, user_set) for design in designs)))
     group = Group(USUAL_LATENCY, TITLE, tuple(columns))
     if len(columns) > 1:
         group = group._replace(narrower=_by_kind_of_request(designs), prefers_band=True, is_by_users=True)

@@ -32,5 +32,5 @@ def _is_at_own_place(row: HarmRow, design: int) -> bool:
 
 
 def _gravity(cell: HarmCell) -> tuple[float, ...]:
-    """Among equal results, one that says more than `no harm` is the worse."""
+    """Among equal cells, one that says more than `no harm` is the worse."""
     return (*cell.design_cell.gravity, not cell.is_fine) if cell.design_cell else ()

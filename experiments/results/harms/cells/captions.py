@@ -59,7 +59,7 @@ def _is_main_topic(topic_harms: TopicHarms) -> bool:
 def _failure_total(cell: DesignCell) -> _FailureTotal | None:
     """The total, if the captions miss some failures. It follows the last caption of those with the most runs."""
     topics = captioned(cell)
-    rarest_first = sorted(topics, key=lambda topic_harms: len(topic_harms.by_run))
+    rarest_first = sorted(topics, key=lambda topic_harms: topic_harms.runs)
     for topic_harms in reversed(rarest_first):
         run_cells = [in_run.run_cell for in_run in topic_harms.by_run]
         if median_count(_failures_in(run_cell) - _failures_covered_by(topics, run_cell) for run_cell in run_cells) > 0:

@@ -15,8 +15,8 @@ from splitbrain.experiments.results.store.summary import SCHEDULE, CommandRecord
 OUTCOMES = ("done", "undone")  # the aspects of these statements
 
 
-class _Kind(NamedTuple):
-    """What the commands of one statement share. Statements are sorted by it."""
+class _Ending(NamedTuple):
+    """How a command ended. Those that ended alike share a statement, and statements are sorted by this."""
 
     is_undoing: bool
     is_done: bool  # before the end of the run
@@ -27,41 +27,42 @@ class _Kind(NamedTuple):
 
 def command_statements(cell: DesignCell) -> list[Statement]:
     """A statement for each outcome: first those of the commands that were not done, and those of undoings last."""
-    by_run = [run_cell.commands for run_cell in cell.run_cells]
+    commands_by_run = [run_cell.commands for run_cell in cell.run_cells]
+    all_commands = [command for commands in commands_by_run for command in commands]
     statements = []
-    for kind in sorted({_kind(command) for commands in by_run for command in commands}):
-        peers_by_run = [[command for command in run if command.is_undoing == kind.is_undoing] for run in by_run]
-        chosen = [command for peers in peers_by_run for command in peers if _kind(command) == kind]
-        text = _outcome_text(kind, chosen) + _which(cell, kind, peers_by_run)
-        statements.append(Statement(text, "done" if kind.is_done else "undone"))
+    for ending in sorted(set(map(_ending, all_commands))):
+        text = _outcome_text(ending, [command for command in all_commands if _ending(command) == ending])
+        # Undoings are told only from other undoings.
+        peers_by_run = []
+        for commands in commands_by_run:
+            peers_by_run.append([command for command in commands if command.is_undoing == ending.is_undoing])
+        statements.append(Statement(text + _which(cell, ending, peers_by_run), "done" if ending.is_done else "undone"))
     return statements
 
 
 def without_repeated_refusal(statements: Sequence[Statement], cell: DesignCell) -> list[Statement]:
     """The statements, in which the note on the check of the schedule does not repeat a command's outcome."""
     short_reasons = {}
-    for run_cell in cell.run_cells:
-        if SCHEDULE in run_cell.summary.verdicts:
-            short_reasons[run_cell.summary.verdicts[SCHEDULE].reason] = run_cell.summary.beside_harms.verdicts[
-                SCHEDULE
-            ].reason
+    for _, summary in cell.runs:
+        if SCHEDULE in summary.verdicts:
+            short_reasons[summary.verdicts[SCHEDULE].reason] = summary.beside_harms.verdicts[SCHEDULE].reason
     return [statement._replace(note=short_reasons.get(statement.note, statement.note)) for statement in statements]
 
 
-def _kind(command: CommandRecord) -> _Kind:
-    return _Kind(command.is_undoing, command.is_done_in_time, command.outcome, command.reason, command.is_past_end)
+def _ending(command: CommandRecord) -> _Ending:
+    return _Ending(command.is_undoing, command.is_done_in_time, command.outcome, command.reason, command.is_past_end)
 
 
-def _outcome_text(kind: _Kind, commands: Sequence[CommandRecord]) -> str:
-    if kind.outcome == "done":
+def _outcome_text(ending: _Ending, commands: Sequence[CommandRecord]) -> str:
+    if ending.outcome == "done":
         text = f"done after {_lengths_text([command.took_ms for command in commands])}"
-    elif kind.reason:
-        text = f"{kind.outcome}: {kind.reason}"
+    elif ending.reason:
+        text = f"{ending.outcome}: {ending.reason}"
     else:
-        text = kind.outcome
-    if kind.is_past_end:
+        text = ending.outcome
+    if ending.is_past_end:
         text = f"not finished ({text}, past the end and with all faults healed)"
-    return f"undoing {text}" if kind.is_undoing else text
+    return f"undoing {text}" if ending.is_undoing else text
 
 
 def _lengths_text(lengths_ms: Sequence[float]) -> str:
@@ -73,15 +74,16 @@ def _lengths_text(lengths_ms: Sequence[float]) -> str:
     return f"{shortest.removesuffix(f' {unit}')} to {longest}"
 
 
-def _which(cell: DesignCell, kind: _Kind, by_run: Sequence[Sequence[CommandRecord]]) -> str:
-    """Which of a cell's commands are of a kind; empty if all are, and the cell covers no other step.
+def _which(cell: DesignCell, ending: _Ending, by_run: Sequence[Sequence[CommandRecord]]) -> str:
+    """Which of a cell's commands have an ending; empty if all are, and the cell covers no other step.
 
     Examples: ` (in 2 of 5 runs)`, ` (repair at n2)`, ` (repair at n2, in 2 of 5 runs)`, ` (3 of 20 commands)`.
     """
-    runs = [commands for commands in by_run if kind in map(_kind, commands)]
+    runs = [commands for commands in by_run if ending in map(_ending, commands)]
     in_runs = cell.in_runs(len(runs)).strip()
-    chosen = [command for commands in runs for command in commands if _kind(command) == kind]
-    others = [command for commands in runs for command in commands if _kind(command) != kind]
+    of_those_runs = [command for commands in runs for command in commands]
+    chosen = [command for command in of_those_runs if _ending(command) == ending]
+    others = [command for command in of_those_runs if _ending(command) != ending]
     titles = list(dict.fromkeys(command.title for command in chosen))
     if not others:
         parts = [words.some(titles) if any(map(_has_other_steps, cell.run_cells)) else "", in_runs]

@@ -71,11 +71,11 @@ def length_text(length_ms: float) -> str:
     return f"{length_s:,.0f} s"
 
 
-def lengths_text(times: Harm) -> str:
+def lengths_text(harm: Harm) -> str:
     """How long a harm lasted: `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
-    length = length_text(times.length_ms or 0)
-    text = f"in {times.bursts:,} bursts, {length} in all" if times.bursts > 1 else f"for {length}"
-    if times.lasts_to_end:
+    length = length_text(harm.length_ms or 0)
+    text = f"in {harm.bursts:,} bursts, {length} in all" if harm.bursts > 1 else f"for {length}"
+    if harm.lasts_to_end:
         text += ", to the end"
     return text
 

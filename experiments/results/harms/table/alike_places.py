@@ -64,14 +64,13 @@ def _are_alike(row: HarmRow, other_row: HarmRow) -> bool:
     for cell, other_cell in zip(row.cells, other_row.cells, strict=True):
         if _kinds(cell) != _kinds(other_cell):
             return False
-        captions = captioned(cell.design_cell) if cell.design_cell else []
-        other_captions = captioned(other_cell.design_cell) if other_cell.design_cell else []
-        if [_form(topic_harms, row) for topic_harms in captions] != [
-            _form(topic_harms, other_row) for topic_harms in other_captions
-        ]:
+        topics = captioned(cell.design_cell) if cell.design_cell else []
+        other_topics = captioned(other_cell.design_cell) if other_cell.design_cell else []
+        if len(topics) != len(other_topics):
             return False
-        if not all(map(_have_close_values, captions, other_captions)):
-            return False
+        for topic_harms, other in zip(topics, other_topics, strict=True):
+            if _form(topic_harms, row) != _form(other, other_row) or not _have_close_values(topic_harms, other):
+                return False
     return True
 
 
@@ -101,11 +100,11 @@ def _form(topic_harms: TopicHarms, row: HarmRow) -> object:
 def _values(topic_harms: TopicHarms) -> tuple[float, ...]:
     """A caption's numbers. Its count is a share of all such harm in its cell, since places differ in their traffic."""
     harm = topic_harms.harm
-    count = median_count(
-        sum(other.count for other in in_run.run_cell.of_kinds(harm.kind)) for in_run in topic_harms.by_run
-    )
+    counts_by_run = []
+    for in_run in topic_harms.by_run:
+        counts_by_run.append(sum(other.count for other in in_run.run_cell.of_kinds(harm.kind)))
     return (
-        harm.count / max(count, 1),
+        harm.count / max(median_count(counts_by_run), 1),
         harm.throughput_ops_s or 0,
         harm.share or 0,
         harm.length_ms or 0,

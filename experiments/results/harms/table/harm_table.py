@@ -1,11 +1,11 @@
 """The table of harms that all views show: a row for each failure, and a column for each design.
 
 A *design* is one variant of the system, which is run with one or more seeds. A *failure* is a step of a schedule, or a
-scenario, which may be tried at several *places*, such as each region. A cell holds *statements*, the phrases on what
-that failure did to that design. `usual` is always a design's result without faults.
+scenario, which may be tried at several *places*, such as each region. A cell holds the *statements* on what that
+failure did to that design. `usual` is always what a design has without faults.
 
-This module has the table's types and cells. `schedule_table.py` builds the table of a schedule, and
-`experiments/results/survival/rows.py` that of scenarios.
+This module has the table's types, and what runs prove about lost writes. `schedule_table.py` builds the table of a
+schedule, and `experiments/results/survival/rows.py` that of scenarios.
 """
 
 from collections import Counter
@@ -16,14 +16,12 @@ from typing import Literal, NamedTuple, TypeAlias
 from splitbrain.experiments.define.scenario import title_at
 from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.results.harms.cells import words
-from splitbrain.experiments.results.harms.cells.commands import command_statements, without_repeated_refusal
-from splitbrain.experiments.results.harms.cells.design_cell import (
-    DesignCell,
-)
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.cells.statements import NOT_TESTED, passed_checks, statements_of
+from splitbrain.experiments.results.harms.cells.statements import NOT_TESTED
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.plurals import counted
@@ -35,19 +33,7 @@ BEYOND_CALM = "beyond the calm run"
 FAULTS = "under faults"
 CHECKS = "at the end"
 
-# What a cell says when it has no harm to state.
 NO_HARM = Statement("no harm", "fine")
-ALL_ANSWERED = Statement("answers as usual", "fine")
-AS_USUAL = Statement("as without a fault", "usual", caption="as usual")
-NOT_READY = Statement("not ready when warm_up ended", "cause")
-NO_WRITE_LOST = Statement("no write lost", "fine")
-NO_LOSS_FOUND = Statement("no loss found", "fine")
-RECORDS_NOT_COUNTED = Statement("lost records not counted", "unknown")
-CLIENTS_LOST = Statement("clients lost", "unknown", caption="clients lost")
-SLOWNESS_UNKNOWN = Statement("slowness unknown", "unknown", caption="slowness unknown")
-NO_NEW_HARM = Statement("no new harm", "fine")
-NO_REQUESTS = Statement("no requests meanwhile", "unknown", caption="no requests")
-NO_STEP = Statement("no such step", "fine", caption="no such step")
 
 # What some runs prove about lost writes, beyond the losses that their cells state. The first that applies holds.
 LossProof: TypeAlias = Literal[
@@ -85,6 +71,13 @@ class HarmCell(NamedTuple):
     @property
     def is_fine(self) -> bool:
         return all(statement.aspect in ("fine", "usual", "done") for statement in self.statements)
+
+    def without_users(self) -> "HarmCell":
+        """The cell of runs without requests, of which `no harm` would say nothing."""
+        statements = [statement for statement in self.statements if statement != NO_HARM]
+        if self.design_cell and self.design_cell.is_usual:
+            statements = [statement for statement in statements if statement.aspect != "fine"]
+        return self._replace(statements=tuple(statements))
 
 
 class HarmRow(NamedTuple):
@@ -149,9 +142,21 @@ class HarmTable(NamedTuple):
 
     @property
     def has_several_seeds(self) -> bool:
-        return any(
-            cell.design_cell and len(cell.design_cell.run_cells) > 1 for row in self.all_rows for cell in row.cells
-        )
+        return any(len(design_cell.run_cells) > 1 for design_cell in _design_cells(self.all_rows))
+
+    @property
+    def has_requests(self) -> bool:
+        """Whether any run had users."""
+        return any(run.impact.users for design_cell in _design_cells([self.usual]) for run in design_cell.runs)
+
+    def without_users(self) -> "HarmTable | None":
+        """What remains worth saying of runs without requests, such as checks and outages; None if nothing does."""
+        rows = []
+        for row in self.all_rows:
+            cells = tuple(cell.without_users() for cell in row.cells)
+            if any(cell.statements for cell in cells):
+                rows.append(row._replace(cells=cells))
+        return HarmTable(self.designs, rows[0], (), more=tuple(rows[1:])) if rows else None
 
     @property
     def summary(self) -> str:
@@ -161,16 +166,14 @@ class HarmTable(NamedTuple):
     @property
     def lag_sentences(self) -> str:
         """When the machine was late, and which usual numbers that leaves open; empty on an idle one."""
-        design_cells = [cell.design_cell for row in self.all_rows for cell in row.cells if cell.design_cell]
-        summaries = {
-            run_cell.summary.run: run_cell.summary for design_cell in design_cells for run_cell in design_cell.run_cells
-        }
-        by_design = {
-            design: [run_cell.summary for run_cell in cell.design_cell.run_cells]
-            for design, cell in zip(self.designs, self.usual.cells, strict=False)
-            if cell.design_cell
-        }
-        return lag_line(list(summaries.values()), by_design)
+        summaries_by_id: dict[str, Summary] = {}
+        for design_cell in _design_cells(self.all_rows):
+            summaries_by_id |= {run.summary.run: run.summary for run in design_cell.runs}
+        usual_by_design = {}
+        for design, cell in zip(self.designs, self.usual.cells, strict=False):
+            if cell.design_cell:
+                usual_by_design[design] = [run.summary for run in cell.design_cell.runs]
+        return lag_line(list(summaries_by_id.values()), usual_by_design)
 
     @property
     def _losses_sentence(self) -> str:
@@ -207,6 +210,10 @@ class HarmTable(NamedTuple):
         return False
 
 
+def _design_cells(rows: Iterable[HarmRow]) -> list[DesignCell]:
+    return [cell.design_cell for row in rows for cell in row.cells if cell.design_cell]
+
+
 def plain_row(title: str, texts: Iterable[str]) -> HarmRow:
     """A row that a view adds, with a text for each design."""
     cells = [HarmCell(design_cell=None, statements=(Statement(text, "fine"),)) for text in texts]
@@ -220,89 +227,12 @@ def untested_count(*tables: HarmTable) -> str:
     """
     untested_run_ids: set[frozenset[str]] = set()
     for table in tables:
-        for row in table.rows:
-            for cell in row.cells:
-                if cell.design_cell and cell.design_cell.is_untested:
-                    untested_run_ids.add(frozenset(run_cell.summary.run for run_cell in cell.design_cell.run_cells))
+        for design_cell in _design_cells(table.rows):
+            if design_cell.is_untested:
+                untested_run_ids.add(frozenset(run.summary.run for run in design_cell.runs))
     if not untested_run_ids:
         return ""
     return f", {counted(len(untested_run_ids), 'case')} {NOT_TESTED}"
-
-
-def cell_of(
-    design_cell: DesignCell | None, usual: DesignCell, *, lists_each_harm: bool = False, why_not: str = ""
-) -> HarmCell:
-    """The cell of a design under a failure. If it states no harm to users, it says `no harm` or the like.
-
-    Args:
-        lists_each_harm: the cell has a phrase for each harm, not for each kind.
-        why_not: the reason for which there is no result, unless the design only lacks the place.
-    """
-    if design_cell is None:
-        not_run = Statement(
-            "not run", "fine", note=why_not or "this design has no such server, link or region", caption="not run"
-        )
-        return HarmCell(None, (not_run,))
-    return cell_of_result(design_cell, usual, lists_each_harm=lists_each_harm, may_have_grave_harm=False)
-
-
-def cell_of_result(
-    design_cell: DesignCell, usual: DesignCell, *, lists_each_harm: bool, may_have_grave_harm: bool
-) -> HarmCell:
-    """The cell of a result that exists. `may_have_grave_harm` keeps it from saying that there was no harm."""
-    statements = statements_of(design_cell, lists_each_harm=lists_each_harm)
-    if _lacks_word_on_users(design_cell, statements):
-        opening = _instead_of_harm(design_cell, usual, may_have_grave_harm=may_have_grave_harm)
-        if opening:
-            statements.insert(0, opening)
-    return HarmCell(design_cell, (*command_statements(design_cell), *without_repeated_refusal(statements, design_cell)))
-
-
-def _lacks_word_on_users(design_cell: DesignCell, statements: Sequence[Statement]) -> bool:
-    """Whether a cell's statements leave open how the failure affected users."""
-    if not statements:
-        return True
-    if not design_cell.typical.impact.users:  # a run without requests can only show what the cluster lacked
-        return False
-    return all(statement.aspect in ("outage", "exit", "ongoing") for statement in statements)
-
-
-def _instead_of_harm(design_cell: DesignCell, usual: DesignCell, *, may_have_grave_harm: bool) -> Statement | None:
-    """What to say of a failure under which no harm began. It is `no harm` only if the runs show that.
-
-    With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states.
-
-    Returns None if an earlier harm goes on, and the runs can't show that this failure added nothing to it. The cell
-    then has only its other statements, such as `earlier outage goes on for 2 s`.
-    """
-    if any(run_cell.summary.lost_clients for run_cell in design_cell.run_cells):
-        return CLIENTS_LOST
-    step_rows = [row for run_cell in design_cell.run_cells for row in run_cell.step_rows]
-    if step_rows and not any(row.has_requests for row in step_rows):
-        return NO_REQUESTS
-    if any(run_cell.machine_late for run_cell in design_cell.run_cells):
-        return SLOWNESS_UNKNOWN
-    ongoing_harms = [harm for run_cell in design_cell.run_cells for harm in run_cell.ongoing]
-    if ongoing_harms:
-        # An earlier outage would hide a new harm, and a harm that outlasts its own fault may be due to this one.
-        may_hide_harm = any(harm.topic == "outage" or harm.prolonged_ms for harm in ongoing_harms)
-        return None if may_hide_harm or may_have_grave_harm else NO_NEW_HARM
-    if usual.is_broken or any(run_cell.as_usual for run_cell in design_cell.run_cells):
-        return AS_USUAL
-    return ALL_ANSWERED if may_have_grave_harm else NO_HARM
-
-
-def start_row(designs: Sequence[DesignCell], *, lists_each_harm: bool = False) -> HarmRow | None:
-    """The row of the requests that failed before each cluster's first answer; None if none did."""
-    if not any(start.topics for start in designs):
-        return None
-    cells = []
-    for start in designs:
-        if start.topics:
-            cells.append(HarmCell(start, (*statements_of(start, lists_each_harm=lists_each_harm), NOT_READY)))
-        else:
-            cells.append(HarmCell(start, (NO_HARM,)))
-    return HarmRow((START,), tuple(cells))
 
 
 def usual_impact(usual: DesignCell) -> Impact:
@@ -323,20 +253,6 @@ def usual_impact(usual: DesignCell) -> Impact:
     )
 
 
-def usual_cell(usual: DesignCell, *, with_checks: bool, lists_each_harm: bool = False) -> HarmCell:
-    """The cell of a design without faults: its latencies, its throughput, and what is wrong even then."""
-    impact = usual_impact(usual)
-    statements = [Statement(text, "waits", has_column=True) for text in words.usual_wait_texts(impact)]
-    statements += [Statement(text, "throughput", has_column=True) for text in words.usual_throughput_texts(impact)]
-    statements += statements_of(usual, lists_each_harm=lists_each_harm)
-    if with_checks:
-        statements += passed_checks([run_cell.summary for run_cell in usual.run_cells])
-    if not statements:
-        text = "not seen before the first fault" if impact.users else "no requests"
-        statements.append(Statement(text, "fine"))
-    return HarmCell(usual, tuple(statements))
-
-
 def has_all_writes(runs: Sequence[Run]) -> bool:
     """Whether the final reads of every run show that no write was lost."""
     return all(summary.impact and summary.impact.has_all_writes for _, summary in runs)
@@ -347,8 +263,7 @@ def hides_losses(run: Run) -> bool:
     plan, summary = run
     if not may_hide_losses("writes_lost", summary.metrics) or plan.final is None or summary.impact is None:
         return False
-    harms = (*summary.impact.harms, *summary.impact.usual_harms)
-    return all(harm.kind != "lost" for harm in harms)
+    return all(harm.kind != "lost" for harm in summary.impact.harms + summary.impact.usual_harms)
 
 
 def checks_losses(runs: Sequence[Run]) -> bool:
@@ -358,8 +273,7 @@ def checks_losses(runs: Sequence[Run]) -> bool:
 
 def has_lost_records(run: Run) -> bool:
     """Whether a run's log is known to have lost committed records."""
-    _, summary = run
-    harms = (*summary.impact.harms, *summary.impact.usual_harms) if summary.impact else ()
+    harms = run.impact.harms + run.impact.usual_harms
     return any(harm.kind == "lost" and harm.item == "record" for harm in harms)
 
 

@@ -1,4 +1,4 @@
-"""The table of harms as lines of a terminal: a column for each design if they fit, or else a line for each."""
+"""The table of harms in words, for a terminal: a column for each design if they fit, or else a line for each."""
 
 import re
 import textwrap

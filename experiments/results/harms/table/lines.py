@@ -1,71 +1,21 @@
-"""A long table of harms with one line for each failure.
+"""The table of harms for a terminal: in words (`layout.py`), or with strips (`strip_layout.py`) if it is long."""
 
-Each design's cell is then a *strip*, a few characters that chart its harm over time, and a short *caption* beside it.
-"""
+from collections.abc import Sequence
 
-from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
-
-from rich.cells import cell_len
 from rich.text import Text
 
-from splitbrain.experiments.results.harms.cells import cause_words, words
-from splitbrain.experiments.results.harms.cells.captions import captioned, has_failure_total
-from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
-from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.table.alike_places import NOT_DRAWN, joined_places, without_harmless_places
-from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.results.harms.table.alike_places import without_harmless_places
+from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.harms.table.layout import (
     GAP,
+    LEAST_CELL,
     LEAST_TITLE,
-    Footnotes,
-    cell_lines,
-    foot_lines,
-    side_by_side,
     table_lines,
-    wrapped,
 )
-from splitbrain.experiments.results.harms.table.marks import coloured, legend_lines
-
-if TYPE_CHECKING:
-    from splitbrain.experiments.results.harms.table.row_strips import RowStrips
 
 MOST_WORDS = 40  # a table of scenarios stays in words up to so many lines
 MOST_WORDS_OF_STEPS = 60  # that of an incident may be longer: its steps are read one by one, and scenarios are scanned
 MOST_WITH_HARMLESS = 24  # in a table of more lines, the places without harm lose their rows
-STEPS = 8  # the characters of a strip, each for one step of time
-LEAST_CELL = 26  # characters, with the strip
-
-
-class _Entry(NamedTuple):
-    """What stands in one column of a row."""
-
-    marks: str = ""  # the strip
-    caption: str = ""
-    statements: tuple[Statement, ...] = ()  # below the caption
-    style: str = ""
-    heading: str = ""  # before the caption if both fit, or else on a line above the row
-
-    @property
-    def width(self) -> int:
-        """The characters that it needs for one line, without its statements."""
-        start = self.marks or self.heading
-        return cell_len(f"{start} {self.caption.strip()}" if start else self.caption)
-
-    def lines(self, width: int, notes: Footnotes) -> list[Text]:
-        """The strip with the caption beside it, and below them the statements."""
-        if self.marks:
-            strip = f"{self.marks} "
-            first, *others = wrapped(self.caption, width - len(strip), indent="") or [""]
-            lines = [coloured(strip).append(first, self.style)]
-            lines += [Text(" " * len(strip)).append(line, self.style) for line in others]
-        else:
-            lines = [Text().append(line, self.style) for line in wrapped(self.caption, width)]
-        return lines + cell_lines(self.statements, width, notes)
-
-
-_GridRow: TypeAlias = list[_Entry]  # the title, and then an entry for each design
 
 
 def fitted_lines(table: HarmTable, width: int, heads: Sequence[str] = ()) -> list[Text]:
@@ -76,126 +26,6 @@ def fitted_lines(table: HarmTable, width: int, heads: Sequence[str] = ()) -> lis
         in_words = table_lines(without_harmless_places(table), width, heads)
     if is_short or not table.rows or width < LEAST_TITLE + GAP + LEAST_CELL:
         return in_words
-    return min(in_words, list(_lines_with_strips(table, width, heads or table.designs)), key=len)
+    from splitbrain.experiments.results.harms.table.strip_layout import lines_with_strips  # lazy: it imports numpy
 
-
-def _lines_with_strips(table: HarmTable, width: int, heads: Sequence[str]) -> Iterator[Text]:
-    """The whole table with its legend and notes. Designs that don't fit side by side go into further blocks."""
-    from splitbrain.experiments.results.harms.table.row_strips import row_strips  # lazy: it imports numpy
-
-    table = table._replace(rows=tuple(joined_places(table.rows)), more=(*table.more, *table.beside_captions))
-    table = without_harmless_places(table)
-    strips = row_strips(table.rows, STEPS)
-    notes = Footnotes()
-    grid = _grid(table, heads, strips, notes)
-    designs_per_block = (width - LEAST_TITLE) // (LEAST_CELL + GAP)
-    for first in range(0, len(heads), designs_per_block):
-        if first > 0:
-            yield Text()
-        block = [[title, *cells[first : first + designs_per_block]] for title, *cells in grid]
-        yield from _block_lines(block, width, notes)
-    legend = list(strips.keys)
-    if _has_uncaptioned_failures(table.rows):
-        legend.append("(N) failed or refused in all, also at other times")
-    if strips.keys and table.has_several_seeds:
-        legend.append("(a strip shows one seed)")
-    yield from legend_lines(legend, width)
-    yield from foot_lines(table, width, notes)
-
-
-def _grid(table: HarmTable, heads: Sequence[str], strips: "RowStrips", notes: Footnotes) -> list[_GridRow]:
-    """The heads, and all rows. Only those of failures have strips; the others, such as the checks, keep their words."""
-    grid = [[_Entry(), *(_Entry(caption=head, style="bold") for head in heads)]]
-    for row in table.all_rows:
-        is_failure = any(row is failure for failure in table.rows)
-        if row is table.rows[0]:
-            grid += _failure_rows(table.rows, strips, notes)
-        elif not is_failure:
-            grid.append([_Entry(caption=row.title), *(_Entry(statements=cell.statements) for cell in row.cells)])
-    return grid
-
-
-def _block_lines(block: Sequence[_GridRow], width: int, notes: Footnotes) -> Iterator[Text]:
-    """The lines of the designs that stand side by side."""
-    widths = _widths(block, width)
-    for title, *cells in block:
-        if title.heading and title.width <= widths[0]:
-            title = title._replace(caption=f"{title.heading} {title.caption.strip()}")
-        else:
-            yield from map(Text, wrapped(title.heading, width))
-        columns = [entry.lines(size, notes) for entry, size in zip((title, *cells), widths, strict=True)]
-        yield from side_by_side(columns, widths)
-
-
-def _has_uncaptioned_failures(rows: Sequence[HarmRow]) -> bool:
-    """Whether any cell has more failures than a caption states, so that their total follows it in brackets."""
-    for row in rows:
-        for cell in row.cells:
-            if cell.design_cell and has_failure_total(cell.design_cell):
-                return True
-    return False
-
-
-def _failure_rows(rows: Sequence[HarmRow], strips: "RowStrips", notes: Footnotes) -> Iterator[_GridRow]:
-    """The rows of the failures. An axis stands wherever the time scale changes, and a title at its first place."""
-    last_scale = ""
-    last_titles = None
-    for row, strips_of_row, length_ns in zip(rows, strips.marks, strips.lengths_ns, strict=True):
-        scale = words.length_text(length_ns / 1e6) if any(strips_of_row) else last_scale
-        if scale != last_scale:
-            axis = _Entry(caption="0" + scale.rjust(STEPS, "-"), style="dim")
-            yield [_Entry(caption="since the fault", style="dim")] + [axis] * len(strips_of_row)
-        if row.where:
-            heading = ", ".join(row.titles) if row.titles != last_titles else ""
-            title = _Entry(caption=f"  {row.where}", heading=heading)
-        else:
-            title = _Entry(caption=row.heading)
-        yield [title] + [_entry(cell, marks, notes) for cell, marks in zip(row.cells, strips_of_row, strict=True)]
-        last_scale = scale
-        last_titles = row.titles
-
-
-def _entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
-    """A cell's strip and caption, and below them what no strip shows. A cell without a strip keeps its words."""
-    if not (cell.design_cell and marks.strip()):
-        return _Entry(statements=cell.statements)
-    statements = _with_cause_as_note(cell.statements, cell.design_cell, notes)
-    caption = cell._replace(statements=statements).caption
-    if not caption:
-        caption = next((statement.text for statement in statements if statement.aspect == "fine"), "")
-    below = tuple(statement for statement in statements if statement.aspect in NOT_DRAWN and not statement.caption)
-    outcomes = [statement.text for statement in statements if statement.aspect in OUTCOMES]
-    return _Entry(marks, "; ".join(filter(None, (*outcomes, caption))), below)
-
-
-def _with_cause_as_note(
-    statements: tuple[Statement, ...], design_cell: DesignCell, notes: Footnotes
-) -> tuple[Statement, ...]:
-    """If the worst harm is a failure or a total outage, its caption gets a footnote with its cause."""
-    worst = next(
-        (topic_harms.harm for topic_harms in captioned(design_cell) if design_cell.is_common(topic_harms)), None
-    )
-    if worst is None or worst.cause is None or not (worst.kind == "failed" or worst.is_total):
-        return statements
-    is_of_worst = [bool(statement.caption) and statement.users == worst.users for statement in statements]
-    index = is_of_worst.index(True)
-    caption = notes.marked(Statement(statements[index].caption, "failed", cause_words.cause_text(worst.cause)))
-    return (*statements[:index], statements[index]._replace(caption=caption), *statements[index + 1 :])
-
-
-def _widths(block: Sequence[_GridRow], width: int) -> list[int]:
-    """The widths of the titles and of each design. Each spare character goes to where most captions lack room."""
-    needs_by_column = [[entry.width for entry in column] for column in zip(*block, strict=True)]
-    widths = [LEAST_TITLE] + [LEAST_CELL] * (len(needs_by_column) - 1)
-
-    def claim(column: int) -> tuple[float, bool, int]:
-        """An entry counts the more, the closer it is to fitting. In a tie, the narrowest design wins."""
-        size = widths[column]
-        gain = sum(1 / (need - size) for need in needs_by_column[column] if need > size)
-        is_design = column > 0
-        return gain, is_design, -size
-
-    spare = width - sum(widths) - GAP * (len(widths) - 1)
-    for _ in range(spare):
-        widths[max(range(len(widths)), key=claim)] += 1
-    return widths
+    return min(in_words, list(lines_with_strips(table, width, heads or table.designs)), key=len)

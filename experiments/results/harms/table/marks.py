@@ -44,9 +44,10 @@ def marks_of(series: ClassCounts, impact: Impact, groups: Iterable[int] | None =
     if groups is None:
         groups = range(len(users))
     # Open and closed loops measure their harm differently. Each step gets the worse of their two marks.
-    groups_by_loop: dict[bool, list[int]] = {}
+    groups_by_loop: dict[str, list[int]] = {}
     for group in groups:
-        groups_by_loop.setdefault(series.facts.is_closed(frozenset([group])), []).append(group)
+        loop = "closed" if series.facts.is_closed(frozenset([group])) else "open"
+        groups_by_loop.setdefault(loop, []).append(group)
     read_functions = {user.function for user, stale in zip(users, series.due.stale, strict=True) if stale.any()}
     marks = [IDLE] * series.answers.shape[1]
     meanings = set()

@@ -29,7 +29,7 @@ class RowStrips(NamedTuple):
 
     marks: list[list[str]]  # by row and design; empty without a run that can be read
     lengths_ns: list[int]  # by row, the time that its strips cover
-    keys: list[str]  # the legend
+    legend: list[str]
 
 
 class _Times(NamedTuple):

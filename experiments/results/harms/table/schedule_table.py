@@ -18,37 +18,36 @@ from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.statements import passed_checks, statements_of
 from splitbrain.experiments.results.harms.measure.severity import is_grave
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table.harm_cells import cell_under_failure, start_row, usual_cell
 from splitbrain.experiments.results.harms.table.harm_table import (
     BEYOND_CALM,
     CALM,
     CHECKS,
     FAULTS,
-    NO_LOSS_FOUND,
-    NO_STEP,
-    NO_WRITE_LOST,
-    RECORDS_NOT_COUNTED,
     HarmCell,
     HarmRow,
     HarmTable,
-    cell_of_result,
     counts_lost_records,
     has_all_writes,
     has_lost_records,
     hides_losses,
     loss_proof_of,
-    start_row,
-    usual_cell,
 )
 from splitbrain.experiments.results.harms.table.step_titles import in_force_titles, titles_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import MOST_STEP_ROWS
+
+NO_WRITE_LOST = Statement("no write lost", "fine")
+NO_LOSS_FOUND = Statement("no loss found", "fine")
+RECORDS_NOT_COUNTED = Statement("lost records not counted", "unknown")
+NO_STEP = Statement("no such step", "fine", caption="no such step")
 
 
 def table_by_fault(designs: Mapping[str, Sequence[Run]], *, lists_each_harm: bool = False) -> HarmTable:
     """The table of runs without scenarios: a row for each step, in order. Each design must have a run.
 
     Args:
-        lists_each_harm: cells have a phrase for each harm, not for each kind.
+        lists_each_harm: cells have a statement for each harm, not for each topic.
     """
     columns = list(designs.values())
     all_runs = [run for runs in columns for run in runs]
@@ -118,7 +117,7 @@ def _step_cell(design_cell: DesignCell, usual: DesignCell, *, lists_each_harm: b
     # A failed check or a loss may come from any step, so then no step's cell may say that there was no harm.
     harms_of_all_steps = (harm for run_cell in design_cell.run_cells for harm in run_cell.impact.harms)
     has_grave_harm = any(is_grave(harm) for harm in harms_of_all_steps)
-    cell = cell_of_result(design_cell, usual, lists_each_harm=lists_each_harm, may_have_grave_harm=has_grave_harm)
+    cell = cell_under_failure(design_cell, usual, lists_each_harm=lists_each_harm, may_have_grave_harm=has_grave_harm)
     return cell._replace(statements=(*cell.statements, *_lost_later(design_cell)))
 
 
@@ -148,10 +147,7 @@ def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, states_record
     statements += passed_checks([summary for _, summary in runs])
 
     if has_all_writes(runs):
-        states_loss = any(
-            topic_harms.harm.kind == "lost" and not topic_harms.harm.is_unknown for topic_harms in design_cell.topics
-        )
-        if not states_loss:
+        if design_cell.on("lost") is None:
             statements.append(NO_WRITE_LOST)
     elif says_no_loss_found and all(hides_losses(run) or has_all_writes([run]) for run in runs):
         statements.append(NO_LOSS_FOUND)

@@ -1,4 +1,4 @@
-"""The heights of a strip or a chart: which share of some users' requests was harmed in each step."""
+"""The heights of a strip or a chart: which share of some users' requests was harmed in each step of time."""
 
 from collections.abc import Sequence
 from typing import NamedTuple, TypeAlias

@@ -15,9 +15,9 @@ from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.results.harms.runs import Run, against_calm
-from splitbrain.experiments.results.harms.table import answer
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmTable, untested_count
 from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
+from splitbrain.experiments.results.harms.table.worst_cell import worst_cell
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
@@ -97,8 +97,8 @@ def _table(runs: Sequence[Run]) -> HarmTable:
 
 
 def _worst_harms(table: HarmTable) -> Iterator[str]:
-    if len(table.designs) <= MOST_HARMS and answer.has_requests(table):
-        texts = [answer.worst_cell(table, column, names_row=True).text for column in range(len(table.designs))]
+    if len(table.designs) <= MOST_HARMS and table.has_requests:
+        texts = [worst_cell(table, column, names_row=True).text for column in range(len(table.designs))]
         if len(set(texts)) == 1:
             yield "worst for both: " * (len(texts) > 1 and texts[0] != NO_HARM.text) + texts[0]
         else:
