@@ -1,0 +1,104 @@
+"""How a block shares out its columns and its width, and when it may say that nothing was lost."""
+
+import pytest
+from msgspec.structs import replace
+from support.stores.made_harms import EVERYONE, grave, result, run, users
+
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.harms.blocks.arranged import arranged
+from splitbrain.experiments.results.harms.blocks.bands import bands_of
+from splitbrain.experiments.results.harms.blocks.block import Block, Entry, Remark, single_column
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
+from splitbrain.experiments.results.harms.blocks.cluster import check_groups, loss_groups
+from splitbrain.experiments.results.harms.blocks.user_sets import named_user_sets
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.runs import Run
+
+
+def group(name, *widths):
+    """A group of one column, with a form of each width."""
+    widest, *narrower = widths
+    return single_column(name, name, [Entry("x" * widest)])._replace(
+        narrower=group(name, *narrower) if narrower else None
+    )
+
+
+def fitted(width, *groups):
+    """By band, the width of each column. The names take 4 characters, and each column 2 more than it has."""
+    bands = bands_of(Block("", ("raft",), groups, words=("",)), width)
+    return [[len(form.columns[0].entries[0].text) for form in band if form.columns] for band in bands]
+
+
+@pytest.mark.parametrize(
+    ("width", "bands"), [(38, [[10, 20]]), (37, [[10, 6]]), (23, [[5, 6]]), (19, [[5, 6]]), (18, [[10], [6]])]
+)
+def test_groups_narrow_from_the_right_before_they_continue_below(width, bands):
+    assert fitted(width, group("a", 10, 5), group("b", 20, 6)) == bands
+
+
+def test_an_optional_group_goes_as_soon_as_another_is_narrowed():
+    groups = group("a", 20, 5), group("b", 3).optional()
+    assert (fitted(31, *groups), fitted(30, *groups), fitted(25, *groups)) == ([[20, 3]], [[20]], [[5]])
+
+
+def test_a_group_may_prefer_a_further_band_to_being_narrowed():
+    assert fitted(30, group("a", 10), group("b", 20, 6)._replace(prefers_band=True)) == [[10], [20]]
+
+
+@pytest.mark.parametrize(("alike", "last_name"), [(10, "the other 10"), (9, "design 9")])
+def test_many_equal_rows_become_the_others(alike, last_name):
+    entries = [Entry("1")] * alike + [Entry("2")]
+    designs = tuple(f"design {index}" for index in range(len(entries)))
+    block = Block("", designs, (single_column("a", "a", entries),), words=("",) * len(designs))
+    assert arranged(block).bands[0].rows[-1].name == last_name
+
+
+def test_a_remark_on_nearly_all_designs_names_the_exceptions():
+    designs = tuple(f"design {index}" for index in range(9))
+    remarks = tuple(Remark(index, "slow") for index in range(9) if index != 4)
+    assert arranged(Block("", designs, (), ("-",) * 9, remarks)).remarks == ["all but design 4: slow"]
+
+
+@pytest.mark.parametrize(
+    ("apart", "named"),
+    [
+        ((), {"": EVERYONE}),
+        (users("", "read"), {"reads": users("", "read"), "writes": users("", "write")}),
+        (users("eu", "read"), {"eu reads": users("eu", "read"), "others": set(EVERYONE) - set(users("eu", "read"))}),
+    ],
+)
+def test_users_who_fare_alike_share_a_column(apart, named):
+    found = named_user_sets(EVERYONE, lambda user, other: (user in apart) == (other in apart))
+    assert found == {name: frozenset(groups) for name, groups in named.items()}
+
+
+def texts(groups):
+    (only,) = groups
+    return [entry.text for entry in only.columns[0].entries]
+
+
+def test_no_loss_is_a_zero_only_where_the_runs_show_it():
+    loss = grave("lost", count=3)
+    cells = [
+        BlockCell(result(loss)),
+        BlockCell(result()),
+        BlockCell(None),
+        BlockCell(result(grave("lost", is_unknown=True))),
+        BlockCell(result(), usual=result(loss)),
+        BlockCell(whole([run(), run(checks_losses=False)])),
+    ]
+    assert texts(loss_groups(cells, cells)) == ["3", "0", "-", "unknown", "as usual", "not checked"]
+
+
+def test_a_check_passes_only_where_every_run_says_so():
+    def judged(*results):
+        runs = []
+        for valid in results:
+            plan, summary = run()
+            verdicts = {} if valid is None else {"order": Verdict(valid=valid, checked=1)}
+            runs.append(Run(plan, replace(summary, verdicts=verdicts)))
+        return BlockCell(whole(runs))
+
+    failing = BlockCell(whole([run(), run(grave("check", check="order"))]))
+    cells = [failing, judged(True, True), judged(True, False), judged(True, None), judged(True, "unknown")]
+    assert texts(check_groups(cells)) == ["fails in 1/2 runs", "passes", "fails, as usual", "not checked", "unknown"]
