@@ -34,11 +34,11 @@ def misattributed(run, other, added):
     first, second = (row.cells[0] for row in run.table().rows)
     if added and "no new harm" in second.text:
         yield f"the step adds {added}, and its row says `{second.text}`"
-    if any(harm.topic == "outage" for harm in second.result.typical.ongoing):
+    if any(harm.topic == "outage" for harm in second.design_cell.typical.ongoing):
         return
-    if added and not second.result.shown:
+    if added and not second.design_cell.topics:
         yield f"the step adds {added}, and its row has no harm of its own: `{second.text}`"
-    harms = [harm for harm in first.result.typical.harms if not is_of_deliveries(harm)]
+    harms = [harm for harm in first.design_cell.typical.harms if not is_of_deliveries(harm)]
     failed = sum(harm.count for harm in harms if harm.slot == "failed")
     ((failed_without,),) = other.history.rows(FAILED, begin=0, end=other.history.end_ms)
     if failed >= CLEARLY * failed_without + BY_CHANCE or (failed and not failed_without and "failed" in added):

@@ -91,7 +91,7 @@ def requests_of_row(run, row):
 
 def begin_of(run, row):
     """In ms; infinite for a step that was never injected."""
-    return min((run.impact.rows[number - 1].begin_ms for number in row.cells[0].result.typical.rows), default=inf)
+    return min((run.impact.rows[number - 1].begin_ms for number in row.cells[0].design_cell.typical.rows), default=inf)
 
 
 def misprinted(run):
@@ -107,7 +107,7 @@ def misprinted(run):
         else:
             fewest, most = requests_of_row(run, row)
             most += deliveries
-        numbers = row.cells[0].result.typical.rows
+        numbers = row.cells[0].design_cell.typical.rows
         as_usual = by_slot([entry for entry in impact.as_usual if run.calm or entry.row in numbers])
         yield from (
             f"`{row.title}: {row.cells[0].text}` {problem}"
