@@ -6,12 +6,7 @@ from rich.text import Text
 
 from splitbrain.experiments.results.harms.table.alike_places import without_harmless_places
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable
-from splitbrain.experiments.results.harms.table.layout import (
-    GAP,
-    LEAST_CELL,
-    LEAST_TITLE,
-    table_lines,
-)
+from splitbrain.experiments.results.harms.table.layout import GAP, LEAST_CELL, LEAST_TITLE, table_lines
 
 MOST_WORDS = 40  # a table of scenarios stays in words up to so many lines
 MOST_WORDS_OF_STEPS = 60  # that of an incident may be longer: its steps are read one by one, and scenarios are scanned
