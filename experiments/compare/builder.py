@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.answer.clients import client_warnings
 from splitbrain.experiments.compare.answer.gaps import gaps_by_side, unequal_faults
 from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_means, notes_on_small_machines
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
-from splitbrain.experiments.compare.metrics.rows import is_identical, metric_names
+from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics, shown_metrics
 from splitbrain.experiments.compare.output.harm_tables import harm_tables
 from splitbrain.experiments.compare.parts import Requests, Scope, tested_parts, untested_parts
@@ -30,6 +30,7 @@ from splitbrain.experiments.compare.sides.pairing import (
     Runs,
     Side,
     by_letter,
+    is_identical,
     match,
     ready,
     without_baselines,

@@ -15,11 +15,11 @@ from splitbrain.experiments.compare.by_phase.groups import group_rows
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, ShiftRow, Spared
 from splitbrain.experiments.compare.metrics.anomaly_rows import anomaly_rows, with_anomalies
 from splitbrain.experiments.compare.metrics.medians import outage_of
-from splitbrain.experiments.compare.metrics.rows import is_identical, labelled_rows, metric_rows
+from splitbrain.experiments.compare.metrics.rows import labelled_rows, metric_rows
 from splitbrain.experiments.compare.metrics.shift import shift_rows
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.metrics.verdicts import matched_rows
-from splitbrain.experiments.compare.sides.pairing import Matched, Side, by_letter, label
+from splitbrain.experiments.compare.sides.pairing import Matched, Side, by_letter, is_identical, label
 from splitbrain.experiments.compare.sides.points import scenario_titles
 from splitbrain.experiments.compare.users.faults import (
     has_equal_faults,

@@ -8,8 +8,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.one_sided import differ_in_design
-from splitbrain.experiments.compare.metrics.rows import is_identical
-from splitbrain.experiments.compare.sides.pairing import match
+from splitbrain.experiments.compare.sides.pairing import is_identical, match
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.program_hashes import kept_hashes
 from splitbrain.experiments.text.short_path import near

@@ -21,10 +21,12 @@ from splitbrain.experiments.compare.by_phase.users import LATENCIES, OUTAGE, Pha
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.metrics.classification import direction
 from splitbrain.experiments.compare.metrics.estimate import Values, two_modes_p
-from splitbrain.experiments.compare.metrics.rows import is_identical, measured, metric_names, with_unanswered
+from splitbrain.experiments.compare.metrics.measuring import measured
+from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
+from splitbrain.experiments.compare.metrics.unanswered import with_unanswered
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_SHARE
-from splitbrain.experiments.compare.sides.pairing import Matched, is_closed_loop
+from splitbrain.experiments.compare.sides.pairing import Matched, is_closed_loop, is_identical
 from splitbrain.experiments.compare.users.noise import Noise, gap_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import metric_definition

@@ -14,10 +14,10 @@ from splitbrain.experiments.compare.metrics.anomalies import (
     unproven_count,
 )
 from splitbrain.experiments.compare.metrics.classification import MeasuredMetric, classified_rows
+from splitbrain.experiments.compare.metrics.measuring import measured_values
 from splitbrain.experiments.compare.metrics.one_sided import is_in_most
-from splitbrain.experiments.compare.metrics.rows import is_identical, measured_values
 from splitbrain.experiments.compare.metrics.seeds import BySeed
-from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.sides.pairing import Matched, is_identical
 from splitbrain.experiments.compare.sides.points import split_by_point
 from splitbrain.experiments.measure.metrics import Metric
 from splitbrain.experiments.results.store import StoredRun

@@ -2,7 +2,8 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.compare.metrics.rows import OF_STALE_READS, metric_names
+from splitbrain.experiments.compare.metrics.measuring import OF_STALE_READS
+from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName

@@ -247,6 +247,19 @@ class Matched(NamedTuple):
         return self._replace(a=a, b=b)
 
 
+def is_identical(matched: Matched) -> bool:
+    """Whether every run of either side has a partner with the same digest."""
+    if not matched.paired or matched.alone:
+        return False
+    digests_a = {(run.plan.seed, _digest(run)) for run in matched.a}
+    digests_b = {(run.plan.seed, _digest(run)) for run in matched.b}
+    return digests_a == digests_b and all(digest is not None for _, digest in digests_a)
+
+
+def _digest(run: StoredRun) -> str | None:
+    return run.summary.digest if run.summary else None
+
+
 def by_letter(matched: Mapping[str, Matched]) -> dict[str, list[StoredRun]]:
     """The runs of each side that have a partner, given each side's match with the baseline."""
     baseline = {run.path: run for pair in matched.values() for run in pair.a}

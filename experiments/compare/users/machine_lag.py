@@ -12,8 +12,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow, UnknownChange
+from splitbrain.experiments.compare.metrics.measuring import is_about_staleness
 from splitbrain.experiments.compare.metrics.one_sided import Counts
-from splitbrain.experiments.compare.metrics.rows import is_about_staleness
 from splitbrain.experiments.compare.metrics.seeds import values_of
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cells import CellKey, Cells

@@ -10,7 +10,7 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.verdict import result, verdict
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
-from splitbrain.experiments.compare.metrics.rows import OF_STALE_READS
+from splitbrain.experiments.compare.metrics.measuring import OF_STALE_READS
 from splitbrain.experiments.compare.output.junit import junit
 
 P50 = "latency_p50_ms"
