@@ -109,9 +109,9 @@ def _values(sides: Mapping[str, Matched], runs: Sequence[StoredRun]) -> dict[str
     for other, matched in sides.items():
         by_seed = BySeed(matched)
         for name, spreads in values.items():
-            for index, (letter, side_runs) in enumerate((("a", matched.a), (other, matched.b))):
+            for letter, side_runs, side in (("a", matched.a, by_seed.a), (other, matched.b, by_seed.b)):
                 if letter in spreads:
                     continue
-                if spread := by_seed.spread(index, values_of(name, side_runs), method="differences"):
+                if spread := side.spread(values_of(name, side_runs), method="differences"):
                     spreads[letter] = spread
     return values

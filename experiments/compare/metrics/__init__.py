@@ -1,10 +1,24 @@
 """Tests the change of each metric, checker and expectation between two sides.
 
-rows.py          compares each metric (shown_metrics.py: which; medians.py: the values that are shown)
-estimate.py      a change with its interval, from one value for each seed (seeds.py, student.py)
-classification.py  whether that is better, worse or neither (unconfirmed.py: with too few seeds)
-ceilings.py      when less of a user's own metric is better
-verdicts.py      compares each checker and expectation
-anomaly_rows.py  compares the counts of anomalies (anomalies.py: which; one_sided.py: if one side has none)
-shift.py         the change at each percentile of the latency
+Metrics
+    rows.py            the entry point: a row for each metric
+    shown_metrics.py   which of them are shown, and which count towards the verdict
+    measuring.py       one metric's values on both sides, and its change
+    medians.py         the values that are shown
+    ceilings.py        when less of a user's own metric is better
+    classification.py  whether a change is better, worse or neither
+    unconfirmed.py     large changes that too few seeds leave unconfirmed
+    unanswered.py      latencies that look better because fewer operations were answered
+    shift.py           the change at each percentile of the latency
+
+Checks and anomalies
+    verdicts.py        a row for each checker and expectation
+    anomalies.py       the kinds of anomaly, such as lost writes, and their count in a run
+    anomaly_rows.py    a row for each of them
+    one_sided.py       when an anomaly of one side alone counts without a test
+
+Statistics
+    seeds.py           reduces a side's runs to one value for each seed
+    estimate.py        a change with its interval, from those values
+    student.py         Student's t distribution
 """

@@ -87,11 +87,11 @@ def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
     return sum(max(1, harm.count) for harm in harms if harm.is_unknown)
 
 
-def is_proven(anomaly: AnomalyKind, run: Summary) -> bool:
+def is_proven(anomaly: AnomalyKind, summary: Summary) -> bool:
     """Whether a run's count is that of its harms, and not that of a metric."""
-    if run.impact is None or anomaly.stated is None:
+    if summary.impact is None or anomaly.stated is None:
         return False
-    return run.impact.checks_losses or anomaly.stated.kind != "lost"
+    return summary.impact.checks_losses or anomaly.stated.kind != "lost"
 
 
 def _kind_of_stated(stated: Stated) -> AnomalyKind:
@@ -100,19 +100,19 @@ def _kind_of_stated(stated: Stated) -> AnomalyKind:
     return AnomalyKind(name, f"{stated.fate} {stated.item}s", stated)
 
 
-def _anomalies_of(run: Summary) -> Iterator[AnomalyKind]:
+def _anomalies_of(summary: Summary) -> Iterator[AnomalyKind]:
     for metric in _ANOMALY_METRICS:
-        if run.metrics.get(metric.name):
+        if summary.metrics.get(metric.name):
             anomaly = anomaly_of_metric(metric.name)
-            if anomaly and not is_proven(anomaly, run):
+            if anomaly and not is_proven(anomaly, summary):
                 yield anomaly
-    for harm in _all_harms(run):
+    for harm in _all_harms(summary):
         if stated := stated_by(harm):
             yield _kind_of_stated(stated)
 
 
-def _all_harms(run: Summary) -> tuple[Harm, ...]:
-    return (*run.impact.harms, *run.impact.usual_harms) if run.impact else ()
+def _all_harms(summary: Summary) -> tuple[Harm, ...]:
+    return (*summary.impact.harms, *summary.impact.usual_harms) if summary.impact else ()
 
 
 def _search_for_losses(run: StoredRun) -> tuple[object, ...]:
@@ -121,25 +121,29 @@ def _search_for_losses(run: StoredRun) -> tuple[object, ...]:
     return run.plan.final is None, frozenset(run.plan.check), is_bound
 
 
-def _harms(anomaly: AnomalyKind, run: Summary) -> list[Harm]:
+def _harms(anomaly: AnomalyKind, summary: Summary) -> list[Harm]:
     if not anomaly.stated:
         return []
-    return [harm for harm in _all_harms(run) if stated_by(harm) == anomaly.stated]
+    return [harm for harm in _all_harms(summary) if stated_by(harm) == anomaly.stated]
 
 
-def _count(anomaly: AnomalyKind, run: Summary, *, all_looked_alike: bool) -> float | None:
-    """How often a run has an anomaly; None if it can't tell."""
-    if harms := _harms(anomaly, run):
-        return sum(harm.count for harm in harms if not harm.is_unknown) or None
-    if run.impact and anomaly.name in run.impact.proven_remnants:
-        return run.impact.proven_remnants[anomaly.name] or None
+def _count(anomaly: AnomalyKind, summary: Summary, *, all_looked_alike: bool) -> float | None:
+    """How often a run has an anomaly: by its harms if they have it, else by its metrics. None if it can't tell."""
+    impact = summary.impact
+    if harms := _harms(anomaly, summary):
+        proven_count = sum(harm.count for harm in harms if not harm.is_unknown)
+        return proven_count or None
+    if impact and anomaly.name in impact.proven_remnants:
+        return impact.proven_remnants[anomaly.name] or None
+
     names = [metric.name for metric in _ANOMALY_METRICS if anomaly_of_metric(metric.name) == anomaly]
-    measured = max((run.metrics[name] for name in names if name in run.metrics), default=None)
-    if run.impact is None or anomaly.stated is None or anomaly.stated.kind != "lost":
-        return measured
-    if measured and not is_proven(anomaly, run):
-        return measured
+    by_metrics = max((summary.metrics[name] for name in names if name in summary.metrics), default=None)
+    is_loss = anomaly.stated is not None and anomaly.stated.kind == "lost"
+    if impact is None or not is_loss:
+        return by_metrics
+    if by_metrics and not impact.checks_losses:
+        return by_metrics
     # That no loss was found means 0 only if the run would have shown all, or if no other run looked harder.
-    if all_looked_alike or run.impact.has_all_writes or counts_all_losses(run.metrics):
+    if all_looked_alike or impact.has_all_writes or counts_all_losses(summary.metrics):
         return 0
     return None

@@ -1,4 +1,4 @@
-"""Compares the counts of anomalies. One that occurs on a single side counts like a failed check."""
+"""Compares the counts of anomalies, such as lost writes. One that only one side has counts like a failed check."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from statistics import fmean
@@ -27,7 +27,7 @@ def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[
     """A row for each anomaly that a side or the baseline has.
 
     Args:
-        sides: letter -> its runs matched with those of side a.
+        sides: letter -> its runs matched with those of the baseline.
         other_tests: the number of metrics and verdicts that are tested in the same family.
     """
     anomalies: list[AnomalyKind] = []
@@ -37,7 +37,7 @@ def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[
             continue
         for anomaly in anomalies_in((*matched.a, *matched.b)):
             anomalies.append(anomaly)
-            family.append(_gravest(anomaly, letter, matched))
+            family.append(_measured_at_worst_point(anomaly, letter, matched))
     for anomaly, row in zip(anomalies, classified_rows(family, other_tests=other_tests), strict=True):
         is_worse = (row.looks or row.word) == "worse"
         if not is_worse and _is_in_doubt(anomaly, sides[row.of]):
@@ -47,15 +47,15 @@ def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[
 
 
 def with_anomalies(part: Comparison, anomalies: Iterable[AnomalyRow]) -> Comparison:
-    """Let the anomalies vote in place of their metrics. A metric with the same values gets its anomaly's row."""
+    """Let the anomalies enter the verdict in place of their metrics. A metric with the same values gets their row."""
     anomalies = tuple(anomalies)
-    rows = {(row.name, row.of, row.spread_a, row.spread_b): row for _, row in anomalies}
+    rows_by_values = {_name_and_values(row): row for _, row in anomalies}
 
     def in_place_of(row: MetricRow) -> MetricRow:
         if not anomaly_of_metric(row.name):
             return row
-        if same := rows.get((row.name, row.of, row.spread_a, row.spread_b)):
-            return same
+        if anomaly_row := rows_by_values.get(_name_and_values(row)):
+            return anomaly_row
         if any(spread.high for spread in (row.spread_a, row.spread_b) if spread):
             return replace(row, votes=False, note="")
         return replace(row, votes=True)  # it is 0 in every run, so it can't contradict its anomaly
@@ -63,7 +63,11 @@ def with_anomalies(part: Comparison, anomalies: Iterable[AnomalyRow]) -> Compari
     return replace(part, anomalies=anomalies, metrics=tuple(map(in_place_of, part.metrics)))
 
 
-def _gravest(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMetric:
+def _name_and_values(row: MetricRow) -> tuple[object, ...]:
+    return row.name, row.of, row.spread_a, row.spread_b
+
+
+def _measured_at_worst_point(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMetric:
     """If several variants are pooled, one in which the anomaly is new stands for all, since a mean could hide it."""
     points = split_by_point(matched.a, matched)
     if len(points) > 1:
@@ -75,7 +79,7 @@ def _gravest(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMet
 
 
 def _measured(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMetric:
-    metric = Metric(anomaly.name, "count", anomaly.title, lambda _: None, "lower", is_anomaly=True)
+    metric = Metric(anomaly.name, "count", anomaly.title, lambda _: None, better="lower", is_anomaly=True)
     return measured_values(metric, letter, matched, BySeed(matched), *counts_of(anomaly, matched))
 
 

@@ -1,11 +1,10 @@
 """Gives each measured metric its word, such as `worse`, `no detectable change` or `too few runs to say`.
 
 Metrics that are tested together are a *family*. The larger it is, the stricter each test is (Holm's correction), so a
-metric can only be classified once all of its family are measured (`rows.py`).
+metric can only be classified once all of its family are measured.
 """
 
 from collections.abc import Sequence
-from itertools import count
 from math import log1p
 from typing import NamedTuple
 
@@ -21,9 +20,9 @@ class MeasuredMetric(NamedTuple):
     """A metric on two sides before it is classified; the classification depends on the number of metrics compared."""
 
     row: MetricRow
-    found: Estimate | None
+    found: Estimate | None  # of its change; None if the row needs no test
     least: float  # the smallest change that matters, on the scale of the estimate; 0 if any change does
-    is_large: bool = False  # see `unconfirmed.py`
+    is_large: bool = False  # whether the change is too large to ignore, even if no test confirms it
     is_counterexample: bool = False  # whether only one side has an anomaly, which counts like a failed check
 
 
@@ -32,49 +31,66 @@ def classified_rows(family: Sequence[MeasuredMetric], *, other_tests: int, stric
 
     A run is in the same mode for all its metrics, so the bound of `two_modes_p` counts once for each side.
     """
-    tested = [metric.found.p for metric in family if metric.found is not None and metric.found.p is not None]
-    adjusted = iter(holm([*tested, *[1.0] * other_tests]))
-    sides = len({metric.row.of for metric in family})
-    enough = next(seeds for seeds in count(FEWEST) if two_modes_p(seeds, seeds) * sides * stricter <= ALPHA)
+    p_values = [metric.found.p for metric in family if metric.found is not None and metric.found.p is not None]
+    adjusted_p_values = iter(holm(p_values + [1.0] * other_tests))
+    alpha_of_one_test = ALPHA / (max(1, len(p_values) + other_tests) * stricter)
+    side_count = len({metric.row.of for metric in family})
+    fewest_seeds = FEWEST  # with fewer, no change can be significant
+    while two_modes_p(fewest_seeds, fewest_seeds) * side_count * stricter > ALPHA:
+        fewest_seeds += 1
+
     rows = []
     for metric in family:
-        if metric.found is None:
-            rows.append(metric.row)
-        elif metric.found.p is None:
-            rows.append(_without_interval(metric.row, needed=enough))
+        row = metric.row
+        if metric.found is None:  # its word is final
+            rows.append(row)
+            continue
+        if metric.found.p is None:
+            row = _without_interval(row, needed=fewest_seeds)
         else:
-            p_holm = max(next(adjusted), two_modes_p(metric.row.seeds_a, metric.row.seeds_b) * sides)
-            row = _classified(metric, min(1.0, p_holm * stricter), family=(len(tested) + other_tests) * stricter)
-            rows.append(replace(row, needed=max(row.needed, enough)) if row.needed else row)
-    return [_with_untested_evidence(row, metric) for row, metric in zip(rows, family, strict=True)]
+            p_holm = max(next(adjusted_p_values), two_modes_p(row.seeds_a, row.seeds_b) * side_count)
+            row = _classified(metric, p_holm=min(1.0, p_holm * stricter), alpha=alpha_of_one_test)
+            if row.needed:
+                row = replace(row, needed=max(row.needed, fewest_seeds))
+        rows.append(_with_untested_evidence(row, metric, direction(row, metric.found)))
+    return rows
 
 
-def _classified(metric: MeasuredMetric, p_holm: float, *, family: int) -> MetricRow:
-    """Classify a metric, given its p-value after Holm's correction over the family."""
+def _classified(metric: MeasuredMetric, *, p_holm: float, alpha: float) -> MetricRow:
+    """Classify a tested metric.
+
+    Args:
+        p_holm: its p-value after the correction for its family.
+        alpha: the level that one test of the family must reach, from which the seeds that it needs are estimated.
+    """
     row = replace(metric.row, p_holm=p_holm)
     estimated = metric.found
     assert estimated is not None
     effect = abs(estimated.change)
-    runs = min(row.seeds_a, row.seeds_b)
-    if p_holm <= ALPHA and effect >= metric.least:
-        return replace(row, word=direction(row, estimated))
+    seeds = min(row.seeds_a, row.seeds_b)
     least = metric.least or _default_least(estimated)
-    is_equal = estimated.same and estimated.change == 0
-    is_within_least = -least < estimated.low and estimated.high < least
-    if p_holm <= ALPHA and is_within_least:
-        note = f"it differs, by less than the {least_text(row)} that matters"
-        return replace(row, word="no detectable change", note=row.note or note)
+    is_interval_within_least = -least < estimated.low and estimated.high < least
+
     if p_holm <= ALPHA:
+        if effect >= metric.least:
+            return replace(row, word=direction(row, estimated))
+        if is_interval_within_least:
+            note = f"it differs, by less than the {least_text(row)} that matters"
+            return replace(row, word="no detectable change", note=row.note or note)
         note = f"it differs; whether by the {least_text(row)} that matters is open"
-        needed = _seeds_needed(estimated, (least,), runs=runs, alpha=ALPHA / family)
+        needed = _seeds_needed(estimated, [least], seeds=seeds, alpha=alpha)
         return replace(row, word="too few runs to say", needed=needed, note=row.note or note)
-    if is_equal or is_within_least:
+
+    is_equal_in_every_seed = estimated.same and estimated.change == 0
+    if is_equal_in_every_seed or is_interval_within_least:
         return replace(row, word="no detectable change")
-    is_significant_alone = estimated.p is not None and estimated.p <= ALPHA  # but not after the correction
-    changes = (effect,) if is_significant_alone else (least, effect)
-    needed = _seeds_needed(estimated, changes, runs=runs, alpha=ALPHA / family)
-    note = row.note or ("may be chance among so many metrics" if is_significant_alone else "")
-    return replace(row, word="too few runs to say", needed=needed, note=note)
+    is_significant_alone = estimated.p is not None and estimated.p <= ALPHA
+    if is_significant_alone:
+        needed = _seeds_needed(estimated, [effect], seeds=seeds, alpha=alpha)
+        note = "may be chance among so many metrics"
+        return replace(row, word="too few runs to say", needed=needed, note=row.note or note)
+    needed = _seeds_needed(estimated, [least, effect], seeds=seeds, alpha=alpha)
+    return replace(row, word="too few runs to say", needed=needed)
 
 
 def _default_least(estimated: Estimate) -> float:
@@ -82,13 +98,13 @@ def _default_least(estimated: Estimate) -> float:
     return log1p(LEAST_SHARE) if estimated.method == "logs" else LEAST_SHARE * abs(estimated.a)
 
 
-def _seeds_needed(estimated: Estimate, changes: Sequence[float], *, runs: int, alpha: float) -> int | None:
-    """The seeds per side needed to detect the first of these changes for which `runs` seeds are too few."""
+def _seeds_needed(estimated: Estimate, changes: Sequence[float], *, seeds: int, alpha: float) -> int | None:
+    """The seeds per side needed to detect the first of these changes for which `seeds` are too few."""
     for change in changes:
         needed = runs_needed(estimated, change, alpha=alpha)
-        if needed is None or needed > runs:
+        if needed is None or needed > seeds:
             return needed
-    return runs + 1
+    return seeds + 1
 
 
 def _without_interval(row: MetricRow, *, needed: int) -> MetricRow:
@@ -97,11 +113,8 @@ def _without_interval(row: MetricRow, *, needed: int) -> MetricRow:
     return replace(row, word="too few runs to say", needed=needed)
 
 
-def _with_untested_evidence(row: MetricRow, metric: MeasuredMetric) -> MetricRow:
-    """Add what the runs show even if the test is not significant."""
-    if metric.found is None:
-        return row
-    word = direction(row, metric.found)
+def _with_untested_evidence(row: MetricRow, metric: MeasuredMetric, word: Word) -> MetricRow:
+    """Add what the runs show even if the test is not significant. `word` is the direction of the change."""
     if metric.is_counterexample and row.word != word:
         note = joined_notes("0 in every run of one side, so it counts like a check", metric.row.note)
         return replace(row, word=word, needed=None, note=note)

@@ -117,17 +117,26 @@ def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise
 
 
 def _tested(untested: Estimate, noise: _Noise) -> Estimate:
-    half = max(quantile(1 - ALPHA / 2, df) * error for error, df in noise.errors)
+    margin = max(quantile(1 - ALPHA / 2, df) * error for error, df in noise.errors)
     p = max(two_sided_p(untested.change / error, df) for error, df in noise.errors)
-    return untested._replace(low=untested.change - half, high=untested.change + half, p=p, spread=noise.spread)
+    return untested._replace(low=untested.change - margin, high=untested.change + margin, p=p, spread=noise.spread)
 
 
 def _constant(untested: Estimate, counts: tuple[int, int]) -> Estimate:
-    """Without variance there is no t test, so use the sign test for pairs, or else the permutation test."""
-    p = 2.0 ** (1 - min(counts)) if untested.paired else _exact_p(*counts)
-    return untested._replace(
-        low=untested.change, high=untested.change, p=p if untested.change else 1.0, spread=0.0, same=True
-    )
+    """The estimate if every seed changed by the same amount."""
+    p = _p_without_variance(*counts, paired=untested.paired) if untested.change else 1.0
+    return untested._replace(low=untested.change, high=untested.change, p=p, spread=0.0, same=True)
+
+
+def _p_without_variance(seeds_a: int, seeds_b: int, *, paired: bool) -> float:
+    """Without variance there is no t test. So this is the two-sided sign test, or else the permutation test."""
+    fewer, more = sorted((seeds_a, seeds_b))
+    if paired:
+        return 2.0 ** (1 - fewer)
+    ways = 1.0  # to divide the seeds into the two sides
+    for number in range(1, fewer + 1):
+        ways *= (more + number) / number
+    return min(1.0, 2 / ways)
 
 
 def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
@@ -141,19 +150,25 @@ def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
     if found.a <= 0 or not isfinite(found.low):
         return None
     ends = [1 + found.low / found.a, 1 + found.high / found.a]
-    # The variances of the two means, and of their difference.
-    of_a, of_b = (_variance(side) / len(side) for side in (values.a, values.b))
-    of_change = (found.spread or 0) ** 2 / len(values.a) if values.paired else of_a + of_b
-    if not found.same:
-        half = (found.high - found.change) / found.a
-        scale = half * half / of_change  # t squared over a squared
-        ratio = found.b / found.a
-        lead = 1 - scale * of_a  # the leading coefficient of the quadratic whose roots are Fieller's ends
-        if not lead > 0:
-            return None
-        middle = ratio - scale * (of_a + of_b - of_change) / 2
-        half = sqrt(max(0.0, middle * middle - lead * (ratio * ratio - scale * of_b)))
-        ends += [(middle - half) / lead, (middle + half) / lead]
+    if found.same:
+        return min(ends), max(ends)
+
+    # These are the variances of the means, not of the values.
+    variance_a = _variance(values.a) / len(values.a)
+    variance_b = _variance(values.b) / len(values.b)
+    variance_of_change = (found.spread or 0) ** 2 / len(values.a) if values.paired else variance_a + variance_b
+    relative_margin = (found.high - found.change) / found.a
+    scale = relative_margin * relative_margin / variance_of_change  # t squared over a squared
+    ratio = found.b / found.a
+
+    # Fieller's ends are the roots of: square * r^2 - 2 * linear * r + constant.
+    square = 1 - scale * variance_a
+    linear = ratio - scale * (variance_a + variance_b - variance_of_change) / 2
+    constant = ratio * ratio - scale * variance_b
+    if not square > 0:
+        return None
+    root = sqrt(max(0.0, linear * linear - square * constant))
+    ends += [(linear - root) / square, (linear + root) / square]
     return min(ends), max(ends)
 
 
@@ -172,14 +187,6 @@ def two_modes_p(seeds_a: int, seeds_b: int) -> float:
     return 2 * share**seeds_a * (1 - share) ** seeds_b
 
 
-def _exact_p(runs_a: int, runs_b: int) -> float:
-    """The two-sided p-value of the permutation test for two sides whose values do not overlap."""
-    ways = 1.0
-    for number in range(1, min(runs_a, runs_b) + 1):
-        ways *= (max(runs_a, runs_b) + number) / number
-    return min(1.0, 2 / ways)
-
-
 def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int | None:
     """How many pairs, or runs per side, detect a change of `least` with probability POWER; None if too many.
 
@@ -191,32 +198,28 @@ def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int |
         return None
     if found.spread == 0:
         count = FEWEST
-        while _sure_p(count, found.paired) > alpha:
+        while _p_without_variance(count, count, paired=found.paired) > alpha:
             count += 1
         return count
+    # Double the count until it is enough, and then bisect.
     low, high = 1, 2
-    while not _enough(high, found, least, alpha):
+    while not _is_enough(high, found, least, alpha):
         low, high = high, high * 2
         if high > MOST_RUNS:
             return None
     while high - low > 1:
         middle = (low + high) // 2
-        if _enough(middle, found, least, alpha):
+        if _is_enough(middle, found, least, alpha):
             high = middle
         else:
             low = middle
     return high
 
 
-def _enough(count: int, estimated: Estimate, least: float, alpha: float) -> bool:
+def _is_enough(count: int, estimated: Estimate, least: float, alpha: float) -> bool:
     df = estimated.df_a_run * (count - 1)
     assert estimated.spread is not None
     return (quantile(1 - alpha / 2, df) + quantile(POWER, df)) * estimated.spread / sqrt(count) <= least
-
-
-def _sure_p(count: int, paired: bool) -> float:
-    """The smallest p that this many runs can give if there is no variance."""
-    return 2.0 ** (1 - count) if paired else _exact_p(count, count)
 
 
 def as_ratio(change: float) -> float | None:
@@ -230,7 +233,8 @@ def holm(p_values: Sequence[float]) -> list[float]:
     Source: Holm, "A simple sequentially rejective multiple test procedure", Scandinavian Journal of Statistics 6, 1979.
     """
     order = sorted(range(len(p_values)), key=lambda index: p_values[index])
-    adjusted, highest = [0.0] * len(p_values), 0.0
+    adjusted = [0.0] * len(p_values)
+    highest = 0.0
     for rank, index in enumerate(order):
         highest = max(highest, min(1.0, (len(p_values) - rank) * p_values[index]))
         adjusted[index] = highest

@@ -31,19 +31,13 @@ from splitbrain.experiments.results.store import StoredRun
 OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
 
 
-def _bare(metric: Metric, letter: str, *, shown: bool) -> MetricRow:
-    return MetricRow(
-        name=metric.name, of=letter, unit=metric.unit, better=metric.better, shown=shown, a=None, b=None, ratio=None,
-        low=None, high=None, word="not comparable", pairs=0, least=metric.least, least_is=metric.least_is,
-    )  # fmt: skip
-
-
 def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> MeasuredMetric:
     """A metric's values on both sides and the estimate of their difference, not yet classified."""
     per_run_a = values_of(name, matched.a)
     per_run_b = values_of(name, matched.b)
     metric = metric_definition(name)._replace(name=name)
-    if own_among([name]):
+    is_user_defined = bool(own_among([name]))
+    if is_user_defined:
         per_seed = by_seed.reduce(per_run_a, per_run_b, method="differences").values
         ceiling = ceiling_of(name, (run.plan for run in (*matched.a, *matched.b)))
         if ceiling is not None and nears_ceiling(per_seed, ceiling):
@@ -69,11 +63,11 @@ def measured_values(
     3. A lower bound leaves the change open, even if that bound is 0.
     4. Neither side ever has this anomaly, or stale reads.
     """
-    row = _bare(metric, letter, shown=shown)
+    row = _row_without_values(metric, letter, shown=shown)
     method = _method(metric, (*per_run_a, *per_run_b))
-    spread_a = by_seed.spread(0, per_run_a, method=method, bounds=bounds_of(metric.name, matched.a))
-    spread_b = by_seed.spread(1, per_run_b, method=method, bounds=bounds_of(metric.name, matched.b))
-    tested = by_seed.of_performance(per_run_a, per_run_b) if metric.of_performance else (per_run_a, per_run_b)
+    spread_a = by_seed.a.spread(per_run_a, method=method, bounds=bounds_of(metric.name, matched.a))
+    spread_b = by_seed.b.spread(per_run_b, method=method, bounds=bounds_of(metric.name, matched.b))
+    tested = by_seed.for_performance(per_run_a, per_run_b) if metric.of_performance else (per_run_a, per_run_b)
     per_seed, used_runs_a, used_runs_b = by_seed.reduce(*tested, method=method)
     has_seeds_to_compare = bool(per_seed.a and per_seed.b)
     if not (spread_a and spread_b and has_seeds_to_compare):
@@ -103,6 +97,13 @@ def measured_values(
         is_large=is_large(per_seed, estimated, least=least, is_share=is_share, is_controlled=by_seed.is_controlled),
         is_counterexample=_is_counterexample(metric, matched, per_run_a, per_run_b),
     )
+
+
+def _row_without_values(metric: Metric, letter: str, *, shown: bool) -> MetricRow:
+    return MetricRow(
+        name=metric.name, of=letter, unit=metric.unit, better=metric.better, shown=shown, a=None, b=None, ratio=None,
+        low=None, high=None, word="not comparable", pairs=0, least=metric.least, least_is=metric.least_is,
+    )  # fmt: skip
 
 
 def _unused_runs_note(*, used: int, total: int) -> str:
@@ -208,7 +209,10 @@ def _with_estimate(row: MetricRow, estimated: Estimate, values: Values) -> Metri
     )
     if estimated.method == "logs":
         return replace(row, low=as_ratio(estimated.low), high=as_ratio(estimated.high))
-    low, high = (value if isfinite(value) else None for value in (estimated.low, estimated.high))
-    row = replace(row, difference_low=low, difference_high=high)
+    row = replace(
+        row,
+        difference_low=estimated.low if isfinite(estimated.low) else None,
+        difference_high=estimated.high if isfinite(estimated.high) else None,
+    )
     low, high = ratio_bounds(values, estimated) or (None, None)
     return replace(row, low=low, high=high)

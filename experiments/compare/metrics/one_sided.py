@@ -1,4 +1,7 @@
-"""Decides whether something that should never happen, and happens on one side alone, counts without a test."""
+"""Decides whether something that should never happen, and happens on one side alone, counts without a test.
+
+Two sides are *controlled* if their runs are repeatable and have the same seeds, so that chance makes no difference.
+"""
 
 from collections.abc import Sequence
 from statistics import median
@@ -17,9 +20,9 @@ LATE_HOSTS = 2  # a write is late by the lag of the host that sends it, and of t
 
 def differ_in_design(matched: Matched) -> bool:
     """Whether the sides differ in a setting or in their code."""
-    changes = differences({"a": matched.a, "b": matched.b})
-    if any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes):
-        return True
+    for difference in differences({"a": matched.a, "b": matched.b}):
+        if difference.kind != "environment" and difference.path not in (*NO_SETTINGS, "fabric"):
+            return True
     return _code_files(matched.a) != _code_files(matched.b)
 
 

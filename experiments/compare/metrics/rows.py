@@ -10,11 +10,12 @@ from splitbrain.experiments.compare.metrics.measuring import measured
 from splitbrain.experiments.compare.metrics.medians import bounds_of, leader_note
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
 from splitbrain.experiments.compare.metrics.unanswered import with_unanswered
-from splitbrain.experiments.compare.sides.pairing import Matched, is_identical
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, is_identical
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.results.store import StoredRun
 
-OF_GROUPS = ("availability", "uptime", "throughput_ops_s", "longest_outage_ms", "latency_p50_ms", "latency_p99_ms")
+# The metrics of `labelled_rows`.
+_OF_USERS = ("availability", "uptime", "throughput_ops_s", "longest_outage_ms", "latency_p50_ms", "latency_p99_ms")
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 
 
@@ -29,7 +30,7 @@ def metric_rows(
     """A row for each metric that any side has; Holm's correction is over those that are shown.
 
     Args:
-        sides: letter -> its runs matched with those of side a.
+        sides: letter -> its runs matched with those of the baseline.
         shown: names of metrics, in display order.
         other_tests: the number of verdicts that are tested in the same family.
         titles: letter -> the name of that side in notes; by default its letter.
@@ -57,18 +58,15 @@ def _hidden_rows(metrics: Sequence[MeasuredMetric], *, other_tests: int) -> list
     They are corrected as if all were shown, and at a stricter level, so that they add few false alarms. The many with
     labels don't count against those without.
     """
-
-    def hidden_among(family: Sequence[MeasuredMetric], *, with_labels: bool) -> list[MetricRow]:
-        def is_wanted(row: MetricRow) -> bool:
-            return not row.shown and _has_labels(row.name) == with_labels
-
-        if not any(is_wanted(metric.row) for metric in family):
-            return []
-        rows = classified_rows(family, other_tests=other_tests, stricter=HIDDEN_STRICTER)
-        return [row for row in rows if is_wanted(row)]
-
     shown_or_unlabelled = [metric for metric in metrics if metric.row.shown or not _has_labels(metric.row.name)]
-    return hidden_among(shown_or_unlabelled, with_labels=False) + hidden_among(metrics, with_labels=True)
+    rows = []
+    if any(not metric.row.shown for metric in shown_or_unlabelled):
+        classified = classified_rows(shown_or_unlabelled, other_tests=other_tests, stricter=HIDDEN_STRICTER)
+        rows += [row for row in classified if not row.shown]
+    if len(metrics) > len(shown_or_unlabelled):
+        classified = classified_rows(metrics, other_tests=other_tests, stricter=HIDDEN_STRICTER)
+        rows += [row for row in classified if not row.shown and _has_labels(row.name)]
+    return rows
 
 
 def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
@@ -76,8 +74,9 @@ def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
     for letter, matched in sides.items():
         if is_identical(matched):
             continue
-        names = (name for name in map(MetricName.parse, metric_names(matched.a)) if name.metric in OF_GROUPS)
-        family = list(_all_measured((str(name) for name in names if name.labels), letter, matched))
+        parsed_names = map(MetricName.parse, metric_names(matched.a))
+        names = [str(name) for name in parsed_names if name.labels and name.metric in _OF_USERS]
+        family = list(_all_measured(names, letter, matched))
         for row in classified_rows(family, other_tests=0, stricter=HIDDEN_STRICTER * len(sides)):
             if row.looks or row.word in CHANGES:
                 yield with_unanswered(replace(row, votes=False), matched, {})
@@ -96,7 +95,7 @@ def _all_measured(
         key = (MetricName.parse(name).metric, name in shown, *values, *bounds_of(name, runs))
         same = known.get(key)
         if same and same.row.method:  # a row without a method has a note that holds only for its own name
-            yield MeasuredMetric(replace(same.row, name=name), *same[1:])
+            yield same._replace(row=replace(same.row, name=name))
         else:
             known[key] = measured(name, letter, matched, by_seed, shown=name in shown)
             yield known[key]
@@ -110,14 +109,15 @@ def metric_names(runs: Iterable[StoredRun]) -> list[str]:
     """The metrics that any of the runs has."""
     merged: dict[str, float] = {}
     for run in runs:
-        merged |= run.summary.metrics if run.summary else {}
+        if run.summary:
+            merged |= run.summary.metrics
     return list(merged)
 
 
 def _with_leaders(row: MetricRow, matched: Matched, titles: Mapping[str, str]) -> MetricRow:
     """Say if the first leader's region explains the noise. More seeds would then measure only how often each leads."""
     notes = []
-    for letter, runs in (("a", matched.a), (row.of, matched.b)):
+    for letter, runs in ((BASELINE, matched.a), (row.of, matched.b)):
         if note := leader_note(row, titles.get(letter, letter), runs, values_of(row.name, runs)):
             notes.append(note)
     if not notes or row.word == "identical":

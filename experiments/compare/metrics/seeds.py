@@ -13,8 +13,9 @@ Miller, "The jackknife: a review", Biometrika 61, 1974.
 
 from collections import Counter
 from collections.abc import Callable, Sequence
+from itertools import compress
 from math import exp, fsum, log
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.metrics.estimate import FEWEST, MOST_LOG, Method, Values
 from splitbrain.experiments.compare.sides.pairing import Matched, MatrixPoint, matrix_point_of
@@ -23,7 +24,7 @@ from splitbrain.experiments.results.store import StoredRun
 
 TOO_GREAT = 1e100  # larger values are ignored, since products of them overflow; so are infinity and NaN
 
-Table = dict[MatrixPoint, dict[int, list[float]]]
+_ByPoint: TypeAlias = dict[MatrixPoint, dict[int, list[float]]]
 """A side's values: matrix point -> seed -> the value of each run."""
 
 
@@ -45,20 +46,51 @@ class Reduced(NamedTuple):
     runs_b: int
 
 
+class SideBySeed:
+    """Knows the matrix point and the seed of each run of one side. Its methods take a value, or None, for each run."""
+
+    def __init__(self, runs: Sequence[StoredRun], shared: Sequence[str]) -> None:
+        self._points = [matrix_point_of(run, shared) for run in runs]
+        self._seeds = [run.plan.seed for run in runs]
+        self.has_one_run_per_seed = len(set(self._points)) == 1 and len(set(self._seeds)) == len(runs)
+
+    def by_point(self, values: Sequence[float | None]) -> _ByPoint:
+        by_point: _ByPoint = {}
+        for point, seed, value in zip(self._points, self._seeds, values, strict=True):
+            if value is not None:
+                by_point.setdefault(point, {}).setdefault(seed, []).append(value)
+        return by_point
+
+    def spread(
+        self, values: Sequence[float | None], *, method: Method, bounds: Sequence[bool] = ()
+    ) -> OverSeeds | None:
+        """The median with its range: over the runs, or with several matrix points over the seeds.
+
+        Args:
+            bounds: for each run, whether its value is only a lower bound.
+        """
+        if self.has_one_run_per_seed:
+            return over_seeds(values, bounds)
+        by_point = self.by_point(values)
+        if len(by_point) < 2:
+            return over_seeds(values, bounds)
+        seeds_with_bound = set(compress(self._seeds, bounds))
+        are_bounds = [seed in seeds_with_bound for seed in _seeds_in(by_point)]
+        return over_seeds(_value_of_each_seed(by_point, method), are_bounds)
+
+
 class BySeed:
     """Reduces the values of the runs of two matched sides to one value for each seed."""
 
     def __init__(self, matched: Matched) -> None:
+        self.a = SideBySeed(matched.a, matched.shared)
+        self.b = SideBySeed(matched.b, matched.shared)
         self.paired = matched.paired
         self.is_controlled = matched.is_controlled
-        self.cells: list[list[tuple[MatrixPoint, int]]] = []  # for each side, the matrix point and seed of each run
-        for runs in (matched.a, matched.b):
-            self.cells.append([(matrix_point_of(run, matched.shared), run.plan.seed) for run in runs])
-        self.is_plain = all(map(_has_one_run_per_seed, self.cells))
         self._matched = matched
         self._for_performance = matched.for_performance()
 
-    def of_performance(
+    def for_performance(
         self, a: Sequence[float | None], b: Sequence[float | None]
     ) -> tuple[Sequence[float | None], Sequence[float | None]]:
         """The values of both sides' runs, with None for those that `Matched.for_performance` leaves out."""
@@ -71,13 +103,6 @@ class BySeed:
 
         return of_kept(a, self._matched.a), of_kept(b, self._matched.b)
 
-    def _table(self, side: int, values: Sequence[float | None]) -> Table:
-        table: Table = {}
-        for (point, seed), value in zip(self.cells[side], values, strict=True):
-            if value is not None:
-                table.setdefault(point, {}).setdefault(seed, []).append(value)
-        return table
-
     def reduce(self, a: Sequence[float | None], b: Sequence[float | None], *, method: Method) -> Reduced:
         """The sides' values in the order of their seeds; both are empty if no matrix point has a value on both sides.
 
@@ -85,83 +110,83 @@ class BySeed:
             a, b: a value, or None, for each run of that side.
             method: with "logs", means are geometric and all values must be positive.
         """
-        left_values = [value for value in a if value is not None]
-        right_values = [value for value in b if value is not None]
-        if self.is_plain and (len(left_values), len(right_values)) == (len(a), len(b)):  # one value for each seed
-            return Reduced(Values(left_values, right_values, self.paired), len(a), len(b))
-        if not (left_values and right_values):
-            return Reduced(Values([], [], self.paired, (0, 0)), 0, 0)
-        left, right = self._comparable([self._table(0, a), self._table(1, b)])
-        fewest = (_fewest_seeds(left), _fewest_seeds(right))
-        by_seed = Values(_of_seeds(left, method), _of_seeds(right, method), self.paired, fewest)
-        return Reduced(by_seed, _runs(left), _runs(right))
+        known_a = [value for value in a if value is not None]
+        known_b = [value for value in b if value is not None]
+        is_complete = len(known_a) == len(a) and len(known_b) == len(b)
+        if is_complete and self.a.has_one_run_per_seed and self.b.has_one_run_per_seed:
+            return Reduced(Values(known_a, known_b, self.paired), runs_a=len(a), runs_b=len(b))
+        if not (known_a and known_b):
+            return Reduced(Values([], [], self.paired, fewest=(0, 0)), runs_a=0, runs_b=0)
+        kept_a, kept_b = self._comparable(self.a.by_point(a), self.b.by_point(b))
+        per_seed = Values(
+            a=_value_of_each_seed(kept_a, method),
+            b=_value_of_each_seed(kept_b, method),
+            paired=self.paired,
+            fewest=(_fewest_seeds(kept_a), _fewest_seeds(kept_b)),
+        )
+        return Reduced(per_seed, runs_a=_run_count(kept_a), runs_b=_run_count(kept_b))
 
-    def spread(
-        self, side: int, values: Sequence[float | None], *, method: Method, bounds: Sequence[bool] = ()
-    ) -> OverSeeds | None:
-        """The median of all values of side 0 or 1: over its runs, or with several matrix points over its seeds."""
-        if self.is_plain:
-            return over_seeds(values, bounds)
-        table = self._table(side, values)
-        if len(table) < 2:
-            return over_seeds(values, bounds)
-        seeds = sorted({seed for by_seed_at_point in table.values() for seed in by_seed_at_point})
-        bounded = {seed for (_, seed), is_bound in zip(self.cells[side], bounds, strict=False) if is_bound}
-        return over_seeds(_of_seeds(table, method), (seed in bounded for seed in seeds))
-
-    def _comparable(self, tables: list[Table]) -> list[Table]:
+    def _comparable(self, a: _ByPoint, b: _ByPoint) -> tuple[_ByPoint, _ByPoint]:
         """Keep the values that have a partner on the other side, at matrix points that have enough seeds."""
-        while True:
-            left, right = ({self._key(point, seed) for point in table for seed in table[point]} for table in tables)
-            kept = [_with_enough_seeds(self._among(table, left & right)) for table in tables]
-            if kept == tables:
-                return kept
-            tables = kept
+        while True:  # a point that is dropped takes partners from the other side
+            kept_a = _with_enough_seeds(self._with_partners(a, b))
+            kept_b = _with_enough_seeds(self._with_partners(b, a))
+            if (kept_a, kept_b) == (a, b):
+                return kept_a, kept_b
+            a, b = kept_a, kept_b
 
-    def _key(self, point: MatrixPoint, seed: int) -> object:
-        return (point.shared, seed) if self.paired else point.shared
+    def _with_partners(self, side: _ByPoint, other_side: _ByPoint) -> _ByPoint:
+        """The values for which the other side has one at the same point and, if the sides are paired, the same seed."""
 
-    def _among(self, table: Table, keys: set[object]) -> Table:
-        return {
-            point: {seed: values for seed, values in seeds.items() if self._key(point, seed) in keys}
-            for point, seeds in table.items()
-        }
+        def partner_key(point: MatrixPoint, seed: int) -> object:
+            return (point.shared, seed) if self.paired else point.shared
 
-
-def _has_one_run_per_seed(cells: Sequence[tuple[MatrixPoint, int]]) -> bool:
-    """Whether a side has a single matrix point, and repeats no seed."""
-    return len({point for point, _ in cells}) == 1 and len(set(cells)) == len(cells)
+        partners = {partner_key(point, seed) for point, by_seed in other_side.items() for seed in by_seed}
+        kept: _ByPoint = {}
+        for point, by_seed in side.items():
+            kept[point] = {seed: values for seed, values in by_seed.items() if partner_key(point, seed) in partners}
+        return kept
 
 
-def _fewest_seeds(table: Table) -> int:
-    return min(map(len, table.values()), default=0)
+def _seeds_in(by_point: _ByPoint) -> list[int]:
+    return sorted({seed for by_seed in by_point.values() for seed in by_seed})
 
 
-def _with_enough_seeds(table: Table) -> Table:
+def _fewest_seeds(by_point: _ByPoint) -> int:
+    return min(map(len, by_point.values()), default=0)
+
+
+def _with_enough_seeds(by_point: _ByPoint) -> _ByPoint:
     """Drop the matrix points with too few seeds to estimate their noise, unless no point has more."""
-    least = max(1, min(FEWEST, max(map(len, table.values()), default=0)))
-    return {point: seeds for point, seeds in table.items() if len(seeds) >= least}
+    most_seeds = max(map(len, by_point.values()), default=0)
+    enough = min(FEWEST, most_seeds)
+    return {point: by_seed for point, by_seed in by_point.items() if by_seed and len(by_seed) >= enough}
 
 
-def _runs(table: Table) -> int:
-    return sum(len(values) for seeds in table.values() for values in seeds.values())
+def _run_count(by_point: _ByPoint) -> int:
+    return sum(len(values) for by_seed in by_point.values() for values in by_seed.values())
 
 
-def _of_seeds(table: Table, method: Method) -> list[float]:
+def _value_of_each_seed(by_point: _ByPoint, method: Method) -> list[float]:
     """Each seed's pseudo-value: n times the mean over all points, less n - 1 times that mean without the seed."""
-    seeds = sorted({seed for by_seed_at_point in table.values() for seed in by_seed_at_point})
-    if len(table) == 1 and _runs(table) == len(seeds):  # the usual case, without rounding errors
-        return [by_seed_at_point[seed][0] for by_seed_at_point in table.values() for seed in seeds]
+    seeds = _seeds_in(by_point)
+    if len(by_point) == 1 and _run_count(by_point) == len(seeds):  # the usual case, without rounding errors
+        (by_seed,) = by_point.values()
+        return [by_seed[seed][0] for seed in seeds]
+
     scale: Callable[[float], float] = log if method == "logs" else float
-    partners = Counter(point.shared for point in table)
-    overall = 0.0
+    # The points that both sides share weigh the same. A side that has several variants of one divides its weight.
+    variants = Counter(point.shared for point in by_point)
+    overall_mean = 0.0
     deviations = dict.fromkeys(seeds, 0.0)
-    for point in sorted(table):
-        weight = 1 / (len(partners) * partners[point.shared])
-        values = {seed: fsum(map(scale, repeated)) / len(repeated) for seed, repeated in table[point].items()}
+    for point in sorted(by_point):
+        weight = 1 / (len(variants) * variants[point.shared])
+        values = {seed: fsum(map(scale, repeated)) / len(repeated) for seed, repeated in by_point[point].items()}
         mean = fsum(values.values()) / len(values)
-        overall += weight * mean
+        overall_mean += weight * mean
         for seed, value in values.items():
             deviations[seed] += weight * (value - mean) * (len(seeds) - 1) / max(1, len(values) - 1)
-    pseudo_values = [overall + deviations[seed] for seed in seeds]
-    return [exp(max(-MOST_LOG, min(MOST_LOG, value))) for value in pseudo_values] if method == "logs" else pseudo_values
+    pseudo_values = [overall_mean + deviations[seed] for seed in seeds]
+    if method == "logs":
+        return [exp(max(-MOST_LOG, min(MOST_LOG, value))) for value in pseudo_values]
+    return pseudo_values

@@ -50,11 +50,13 @@ def shift_rows(sides: Mapping[str, Matched], by_run: dict[str, dict[int, float]]
                 by_run[run.origin.run] = percentiles_ms(run)
         by_seed = BySeed(matched)
         for per_mille in PER_MILLE:
-            a, b = (_values(runs, per_mille, by_run) for runs in (matched.a, matched.b))
-            values = by_seed.reduce(a, b, method="logs").values
-            left, right = by_seed.spread(0, a, method="logs"), by_seed.spread(1, b, method="logs")
-            if left and right and values.a and values.b:
-                rows.append(_row(letter, per_mille, values, left, right))
+            per_run_a = _values(matched.a, per_mille, by_run)
+            per_run_b = _values(matched.b, per_mille, by_run)
+            per_seed = by_seed.reduce(per_run_a, per_run_b, method="logs").values
+            spread_a = by_seed.a.spread(per_run_a, method="logs")
+            spread_b = by_seed.b.spread(per_run_b, method="logs")
+            if spread_a and spread_b and per_seed.a and per_seed.b:
+                rows.append(_row(letter, per_mille, per_seed, spread_a, spread_b))
     return tuple(rows)
 
 
@@ -67,11 +69,13 @@ def percentiles_ms(run: StoredRun) -> dict[int, float]:
     path = table(run.path, HISTORY, run.state)
     if path is None:
         return {}
-    latencies = _latencies_ns(str(path), run.plan.warm_up_ns)
-    latencies_ns = {
-        per_mille: percentile(latencies, per_mille, at_least=NEEDS.get(per_mille, 1)) for per_mille in PER_MILLE
-    }
-    return {per_mille: value / MS for per_mille, value in latencies_ns.items() if value is not None}
+    latencies_ns = _latencies_ns(str(path), run.plan.warm_up_ns)
+    percentiles = {}
+    for per_mille in PER_MILLE:
+        latency_ns = percentile(latencies_ns, per_mille, at_least=NEEDS.get(per_mille, 1))
+        if latency_ns is not None:
+            percentiles[per_mille] = latency_ns / MS
+    return percentiles
 
 
 def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
@@ -92,15 +96,15 @@ def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
 
 def _row(letter: str, per_mille: int, values: Values, a: OverSeeds, b: OverSeeds) -> ShiftRow:
     estimated = estimate(values, method="logs")
-    is_mixed = disagree(b.median - a.median, estimated, least=inf)
+    contradicts_medians = disagree(b.median - a.median, estimated, least=inf)
     return ShiftRow(
         per_mille=per_mille,
         of=letter,
         a=a.median,
         b=b.median,
         ratio=b.median / a.median,
-        low=None if is_mixed else as_ratio(estimated.low),
-        high=None if is_mixed else as_ratio(estimated.high),
+        low=None if contradicts_medians else as_ratio(estimated.low),
+        high=None if contradicts_medians else as_ratio(estimated.high),
         pairs=len(values.a) if values.paired else 0,
         spread_a=a,
         spread_b=b,

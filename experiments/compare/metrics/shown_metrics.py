@@ -1,4 +1,4 @@
-"""Which metrics a comparison shows, and which of them vote."""
+"""Which metrics a comparison shows, and which of them vote, that is, count towards the verdict."""
 
 from collections.abc import Sequence
 
@@ -15,9 +15,16 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 
 COMPARED = (
-    *("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability"),
-    *(*OF_STALE_READS, "writes_lost", "writes_missing"),
-    *("recovery_max_ms", "leaderless_ms", "elections"),
+    "latency_p99_ms",
+    "latency_p50_ms",
+    "throughput_ops_s",
+    "availability",
+    *OF_STALE_READS,
+    "writes_lost",
+    "writes_missing",
+    "recovery_max_ms",
+    "leaderless_ms",
+    "elections",
 )
 """The metrics shown by default. They are few, since each further one makes a change in the others harder to detect."""
 _STALE_SHARES = [metric.name for metric in METRICS.values() if metric.is_stale_share]
@@ -30,7 +37,7 @@ def judged_metrics(runs: Sequence[StoredRun]) -> list[str]:
 
 
 def _stale_shares(runs: Sequence[StoredRun]) -> list[str]:
-    """The metrics by which some run has stale reads that no cell states."""
+    """The metrics by which some run has stale reads that the table of users does not count."""
     measured = [run.summary.metrics for run in runs if run.summary]
     return [name for name in _STALE_SHARES if any(metrics.get(name) for metrics in measured)]
 

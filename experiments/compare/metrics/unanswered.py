@@ -1,4 +1,8 @@
-"""Keeps a latency from looking better only because fewer operations were answered."""
+"""Keeps a latency from looking better only because fewer operations were answered.
+
+Latencies cover answered operations only, and those without an answer are often the slow ones. So if the sides answered
+unequal shares, the row gets a note. And if that can explain its change, `better` or `worse` becomes `changed`.
+"""
 
 from collections.abc import Mapping
 
@@ -13,7 +17,7 @@ from splitbrain.experiments.compare.metrics.estimate import (
 )
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_SHARE, MEAN_FACTOR
-from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import over_seeds
@@ -22,33 +26,37 @@ MOVES_MEDIAN = 0.05  # the least difference in the share answered that can expla
 
 
 def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str]) -> MetricRow:
-    """Latencies cover answered operations only, and those without an answer are often the slow ones.
+    """A row of a latency, corrected for the operations without an answer. Other rows stay as they are.
 
-    So a side that looks faster because fewer operations were answered is not called better, and the reverse not worse.
-    The change stands if the shares answered differ by noise. A change of the median also stands if they differ too
-    little to move it, or if it is tenfold and both sides answered most operations.
+    Args:
+        titles: by letter, the name of a side in the note; by default its letter.
     """
-    name, labels = MetricName.parse(row.name)
-    if not name.startswith("latency_") or row.a is None or row.b is None or row.word == "identical":
+    metric, labels = MetricName.parse(row.name)
+    if not metric.startswith("latency_") or row.a is None or row.b is None or row.word == "identical":
         return row
-    answered = METRICS["availability"]
-    shares = [values_of(str(MetricName(answered.name, labels)), runs) for runs in (matched.a, matched.b)]
-    left, right = map(over_seeds, shares)
-    if left is None or right is None or abs(right.median - left.median) < answered.least:
+    availability = str(MetricName("availability", labels))
+    per_run_a = values_of(availability, matched.a)
+    per_run_b = values_of(availability, matched.b)
+    spread_a, spread_b = over_seeds(per_run_a), over_seeds(per_run_b)
+    if spread_a is None or spread_b is None:
         return row
-    share_a, share_b = left.median, right.median
+    share_a, share_b = spread_a.median, spread_b.median
     difference = abs(share_b - share_a)
-    stands = _is_noise(difference, BySeed(matched).reduce(*shares, method="differences").values)
-    if name == "latency_p50_ms":
-        is_tenfold = min(share_a, share_b) > 0.5 and max(row.a, row.b) >= MEAN_FACTOR * min(row.a, row.b)
-        stands = stands or is_tenfold or difference < MOVES_MEDIAN
-    misleading = "better" if share_b < share_a else "worse"
-    if row.word == misleading and not stands:
+    if difference < METRICS["availability"].least:
+        return row
+
+    per_seed = BySeed(matched).reduce(per_run_a, per_run_b, method="differences").values
+    can_explain = not _is_noise(difference, per_seed)
+    if metric == "latency_p50_ms":
+        can_explain = can_explain and _can_move_median((share_a, share_b), medians_ms=(row.a, row.b))
+    misleading_word = "better" if share_b < share_a else "worse"
+    if can_explain and row.word == misleading_word:
         row = replace(row, word="changed")
-    if row.looks == misleading and not stands:
+    if can_explain and row.looks == misleading_word:
         row = replace(row, looks="changed")
-    first, other = (titles.get(letter, letter) for letter in ("a", row.of))
-    note = f"only answered operations count: {1 - share_a:.2%} got no answer on {first}, {1 - share_b:.2%} on {other}"
+
+    baseline, side = titles.get(BASELINE, BASELINE), titles.get(row.of, row.of)
+    note = f"only answered operations count: {1 - share_a:.2%} got no answer on {baseline}, {1 - share_b:.2%} on {side}"
     return replace(row, note=joined_notes(row.note, note))
 
 
@@ -58,3 +66,15 @@ def _is_noise(difference: float, shares: Values) -> bool:
         return False
     estimated = estimate(shares, method="differences")
     return not estimated.same and estimated.p is not None and estimated.p > ALPHA
+
+
+def _can_move_median(shares: tuple[float, float], *, medians_ms: tuple[float, float]) -> bool:
+    """Whether the difference between two sides' shares answered can move a median that far.
+
+    A few slow operations make the tail, but hardly move the median. Even many don't make it tenfold, as long as both
+    sides answered most operations.
+    """
+    if max(shares) - min(shares) < MOVES_MEDIAN:
+        return False
+    is_tenfold = max(medians_ms) >= MEAN_FACTOR * min(medians_ms)
+    return not is_tenfold or min(shares) <= 0.5

@@ -55,7 +55,7 @@ def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
             elif word in ("worse", "better") and not _is_counterexample(kind, matched):
                 _, p = tested_violations(a, b, paired=matched.paired)
             yield JudgedRow(
-                name=name, kind=kind, of=letter, a=_together(counts_a), b=_together(counts_b), word=word,
+                name=name, kind=kind, of=letter, a=_verdict_of_side(counts_a), b=_verdict_of_side(counts_b), word=word,
                 counts_a=counts_a, counts_b=counts_b, p=p,
             )  # fmt: skip
 
@@ -82,7 +82,7 @@ def _is_counterexample(kind: str, matched: Matched) -> bool:
 
 def tested_violations(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[JudgedWord, float]:
     """The direction in which violations changed, and the two-sided p-value of that over the seeds."""
-    before, after = _violated(a), _violated(b)
+    before, after = _violated_shares(a), _violated_shares(b)
     # `ways[n]` counts the equally likely outcomes in which n seeds speak against side b; `observed` is the actual n.
     if paired:
         changes = [after[seed] - share for seed, share in before.items() if seed in after and after[seed] != share]
@@ -97,7 +97,7 @@ def tested_violations(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[Judg
     return word, min(1.0, 2 * min(at_least, at_most) / sum(ways))
 
 
-def _violated(verdicts: _Verdicts) -> dict[int, float]:
+def _violated_shares(verdicts: _Verdicts) -> dict[int, float]:
     """Seed -> the share of its runs with a violation, among those whose verdict is known."""
     seeds: dict[int, list[bool]] = {}
     for seed, valid in verdicts:
@@ -138,7 +138,7 @@ def _counts(verdicts: _Verdicts) -> dict[str, int]:
     return counts
 
 
-def _together(counts: Mapping[str, int]) -> Valid:
+def _verdict_of_side(counts: Mapping[str, int]) -> Valid:
     """The verdict of a side: violated if any run violates it."""
     if not counts:
         return None
@@ -149,7 +149,7 @@ def _together(counts: Mapping[str, int]) -> Valid:
 
 def _change_ignoring_chance(counts_a: Mapping[str, int], counts_b: Mapping[str, int]) -> JudgedWord:
     """A new violation is worse, and two sides that both have one are the same."""
-    before, after = _together(counts_a), _together(counts_b)
+    before, after = _verdict_of_side(counts_a), _verdict_of_side(counts_b)
     if before is None or after is None:
         return "not comparable"
     if after is False:

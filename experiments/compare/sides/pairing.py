@@ -1,9 +1,13 @@
-"""Assigns runs to the sides of a comparison, and pairs the runs of two sides."""
+"""Assigns runs to the sides of a comparison, and pairs the runs of two sides.
+
+A side is requested as `Runs`, a name with its runs. `ready` turns that into a `ComparableSide`: the runs that can be
+compared, and their description (`Side`), which is all that views need. `match` pairs it with the baseline.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import product
 from string import ascii_lowercase
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -23,13 +27,14 @@ from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.text.plurals import plural
 
 LETTERS = (*ascii_lowercase, *map("".join, product(ascii_lowercase, repeat=2)))  # a, ..., z, aa, ab, ...
+BASELINE = "a"  # the letter of the first side, with which all others are compared
 MOST_SIDES = len(LETTERS)
 MOST_RANGES = 4  # in a list of seeds
 PAIR_WORTH = 2  # pairing is abandoned if each side has more than this many unshared seeds per shared one
 
 
 class Side(msgspec.Struct, frozen=True, kw_only=True):
-    """The runs on one side of a comparison."""
+    """The description of one side of a comparison."""
 
     letter: str  # a, b, c, ...
     name: str  # as requested: a run, a group, a tag, a value of --group-by
@@ -122,7 +127,7 @@ def _ready(letter: str, given: Runs) -> ComparableSide:
         runs=tuple(run.origin.run for run in kept),
         seeds=tuple(run.plan.seed for run in kept),
         left_out=tuple(left_out),
-        too_small=sum(run.summary is not None and run.summary.too_small for run in kept),
+        too_small=sum(map(_is_machine_too_small, kept)),
         filtered_out=given.runs.filtered_out if isinstance(given.runs, NewestRuns) else 0,
     )
     return ComparableSide(side, kept)
@@ -235,16 +240,29 @@ class Matched(NamedTuple):
 
         One such run among many good ones is an outlier, which would hide a change that all the others show.
         """
-        a, b = ([run for run in runs if not (run.summary and run.summary.too_small)] for runs in (self.a, self.b))
+        a = [run for run in self.a if not _is_machine_too_small(run)]
+        b = [run for run in self.b if not _is_machine_too_small(run)]
         if len(a) + len(b) == len(self.a) + len(self.b):
             return self
-        seeds_a, seeds_b = ({run.plan.seed for run in runs} for runs in (a, b))
-        seed_count = len(seeds_a & seeds_b) if self.paired else min(len(seeds_a), len(seeds_b))
-        if seed_count < FEWEST:
-            return self
         if self.paired:
-            a, b = ([run for run in runs if run.plan.seed in seeds_a & seeds_b] for runs in (a, b))
+            shared_seeds = _seeds(a) & _seeds(b)
+            a = [run for run in a if run.plan.seed in shared_seeds]
+            b = [run for run in b if run.plan.seed in shared_seeds]
+        if min(len(_seeds(a)), len(_seeds(b))) < FEWEST:
+            return self
         return self._replace(a=a, b=b)
+
+
+def _is_machine_too_small(run: StoredRun) -> bool:
+    return run.summary is not None and run.summary.too_small
+
+
+def _seeds(runs: Iterable[StoredRun]) -> set[int]:
+    return {run.plan.seed for run in runs}
+
+
+Pairs: TypeAlias = Mapping[str, Matched]
+"""By the letter of each side but the baseline, its runs matched with the baseline's."""
 
 
 def is_identical(matched: Matched) -> bool:
@@ -260,26 +278,25 @@ def _digest(run: StoredRun) -> str | None:
     return run.summary.digest if run.summary else None
 
 
-def by_letter(matched: Mapping[str, Matched]) -> dict[str, list[StoredRun]]:
-    """The runs of each side that have a partner, given each side's match with the baseline."""
-    baseline = {run.path: run for pair in matched.values() for run in pair.a}
-    return {"a": list(baseline.values())} | {letter: list(pair.b) for letter, pair in matched.items()}
+def by_letter(pairs: Pairs) -> dict[str, list[StoredRun]]:
+    """The runs of each side that have a partner, the baseline's too."""
+    baseline = {run.path: run for pair in pairs.values() for run in pair.a}
+    return {BASELINE: list(baseline.values())} | {letter: list(pair.b) for letter, pair in pairs.items()}
 
 
 class MatrixPoint(NamedTuple):
     """A variant and a point of the matrix: what a run has in common with the runs that differ only in their seed."""
 
     shared: tuple[str, ...]  # the coordinates that its partners on the other side have too
-    own: str  # all the settings that distinguish it from the other points of its side
+    settings: str  # all the settings that distinguish it from the other points of its side
 
 
 def matrix_point_of(run: StoredRun, shared: Sequence[str]) -> MatrixPoint:
     """A run's matrix point, given the names of the coordinates that partners share."""
     coordinates = coordinates_of(run)
     changed = {path: plain_text(value) for path, value in run.plan.params.items() if path not in OF_SEEDS}
-    return MatrixPoint(
-        tuple(coordinates.get(name, "") for name in shared), repr(sorted((changed | coordinates).items()))
-    )
+    shared_values = tuple(coordinates.get(name, "") for name in shared)
+    return MatrixPoint(shared_values, settings=repr(sorted((changed | coordinates).items())))
 
 
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
@@ -290,8 +307,8 @@ def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
     """
     shared = _shared(a, b)
     placed_a, placed_b = _placed(a, shared), _placed(b, shared)
-    common_cells = {placed.cell for placed in placed_a} & {placed.cell for placed in placed_b}
-    common_seeds = {seed for seed, _ in common_cells}
+    common_keys = {placed.seed_and_point for placed in placed_a} & {placed.seed_and_point for placed in placed_b}
+    common_seeds = {seed for seed, _ in common_keys}
 
     # Without pairing, the runs of the other seeds would be compared, at the points that both sides have.
     rest_a = [placed for placed in placed_a if placed.seed not in common_seeds]
@@ -303,8 +320,8 @@ def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
 
     paired = bool(common_seeds) and unpaired_seeds <= PAIR_WORTH * len(common_seeds)
     if paired:
-        kept_a = [placed for placed in placed_a if placed.cell in common_cells]
-        kept_b = [placed for placed in placed_b if placed.cell in common_cells]
+        kept_a = [placed for placed in placed_a if placed.seed_and_point in common_keys]
+        kept_b = [placed for placed in placed_b if placed.seed_and_point in common_keys]
     alone = len(a) + len(b) - len(kept_a) - len(kept_b)
     return Matched(_sorted_runs(kept_a), _sorted_runs(kept_b), paired, alone=alone, shared=shared)
 
@@ -317,7 +334,7 @@ class _PlacedRun(NamedTuple):
     run: StoredRun
 
     @property
-    def cell(self) -> tuple[int, tuple[str, ...]]:
+    def seed_and_point(self) -> tuple[int, tuple[str, ...]]:
         return self.seed, self.point
 
 
@@ -326,7 +343,7 @@ def _placed(runs: Sequence[StoredRun], shared: Sequence[str]) -> list[_PlacedRun
 
 
 def _sorted_runs(placed_runs: Sequence[_PlacedRun]) -> list[StoredRun]:
-    return [placed.run for placed in sorted(placed_runs, key=lambda placed: placed.cell)]
+    return [placed.run for placed in sorted(placed_runs, key=lambda placed: placed.seed_and_point)]
 
 
 def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[str]:
