@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 import msgspec
 
 from splitbrain.experiments.compare.answer.minority import Minority
-from splitbrain.experiments.compare.sides.pairing import Matched, Side
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Pairs, Side
 from splitbrain.experiments.compare.sides.parameters import Difference
 from splitbrain.experiments.compare.users.user_changes import Certainty, Section, Undecided
 from splitbrain.experiments.measure.over_seeds import OverSeeds
@@ -105,12 +105,12 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     difference_low: float | None = None
     difference_high: float | None = None
     p: float | None = None  # the p-value of this metric alone
-    p_holm: float | None = None  # after Holm's correction over all shown metrics; for cells see `marks.py`
+    p_holm: float | None = None  # after Holm's correction over all shown metrics; for cells see `users/marks.py`
     least: float = 0.0  # the smallest difference that matters
     least_is: Literal["share", "absolute"] = "share"
     needed: int | None = None  # a rough estimate of the seeds per side that would detect `least`; no screen has it
     note: str = ""
-    looks: Word | None = None  # worse, better or changed, if an undecided change is large: see `unconfirmed.py`
+    looks: Word | None = None  # worse, better or changed, if an undecided change is too large to ignore
     spread_a: OverSeeds | None = None  # `a` with its range, the number of runs that have a value, and what is a bound
     spread_b: OverSeeds | None = None
     medians_disagree: bool = False  # the seeds changed on average, but the medians did not, or in the other direction
@@ -194,45 +194,58 @@ class SidesTable(NamedTuple):
 class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """The result of comparing runs."""
 
+    # What is compared.
     identical: bool  # every side's runs have the digests of a's, seed by seed
     sides: tuple[Side, ...]
     differs: tuple[Difference, ...]
+    names: "Names | None" = None  # of the sides, with the settings in which they differ; None in a point
+    released_titles: dict[str, str] = {}  # by letter: the titles by which scripts know the sides in the JSON
+    runs: Mapping[str, Sequence[StoredRun]] = {}  # by letter: all of each side, also those without a partner
+    matched: Pairs = {}  # the runs that have a partner; none if users are not judged
+    faults: tuple[str, ...] = ()  # by their labels in `metrics`
+    heading: str = ""  # `election: simulated, 5 seeds, 15 s`
+    what_ran: tuple[str, ...] = ()  # lines on the sides' servers, users, first leaders, keys and timeouts
+
+    # Its points, or which point it is.
+    points: tuple["Comparison", ...] = ()  # one for each variant or matrix point, if the sides share several
+    point: str = ""  # the name of the variant or matrix point, if this is one of another's `points`
+    short_point: str = ""  # what views show for `point`, if that has a scenario, a list or a mapping
+    scenario: str = ""  # its name, if this is a point under scenarios
+
+    # What the user asked for.
+    requested: tuple[str, ...] = ()  # the metrics that the user chose, if any
+    sort: tuple[str, ...] = ()  # the values of `--sort`, which order the table of designs and nothing else
+    is_baseline_chosen: bool = False  # whether the user named a baseline or a tag
+
+    # The tests of checks and metrics.
     judged: tuple[JudgedRow, ...]  # changed rows first
     metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
     anomalies: tuple[AnomalyRow, ...] = ()  # they vote in place of their metrics, unless the command names the metrics
     shift: tuple[ShiftRow, ...] = ()
-    notes: tuple[str, ...] = ()
-    lost: tuple[str, ...] = ()  # runs that are missing from the sides: see `store.lost`
-    gaps: dict[str, tuple[str, ...]] = {}  # by letter: why a gate can't pass, each with its remedy
-    warnings: tuple[str, ...] = ()  # why the values may describe the clients, and not the system
-    faults: tuple[str, ...] = ()  # by their labels in `metrics`
-    points: tuple["Comparison", ...] = ()  # one for each variant or matrix point, if the sides share several
-    point: str = ""  # the name of the variant or matrix point, if this is one of another's `points`
-    short_point: str = ""  # what views show for `point`, if that has a scenario, a list or a mapping
-    what_ran: tuple[str, ...] = ()  # lines on the sides' servers, users, first leaders, keys and timeouts
-    matched: Mapping[str, Matched] = {}  # by letter: the runs for `by_phase`; none if users are not judged
     groups: tuple[MetricRow, ...] = ()  # metrics of groups of users that changed, or may have; the largest change first
     labelled: tuple[MetricRow, ...] = ()  # all metrics of regions, functions and phases that changed; they have no vote
+
+    # The tests of what users got.
+    users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     cells: tuple[MetricRow, ...] = ()  # the cells of the table of users that changed, or may have; the largest first
+    failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
     outages: dict[str, WorstOutage] = {}  # by the letter of the side
-    heading: str = ""  # `election: simulated, 5 seeds, 15 s`
-    names: "Names | None" = None  # of the sides, with the settings in which they differ; None in a point
-    released_titles: dict[str, str] = {}  # by letter: see `with_released_titles`
-    runs: Mapping[str, Sequence[StoredRun]] = {}  # by letter: all of each side, also those without a partner
-    requested: tuple[str, ...] = ()  # the metrics that the user chose, if any
-    sort: tuple[str, ...] = ()  # the values of `--sort`, which order the table of designs and nothing else
-    is_baseline_chosen: bool = False  # whether the user named a baseline or a tag
+    undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
+
+    # The tables of harms.
     harms: tuple[SidesTable, ...] = ()  # none if the runs have no history, or the command names the metrics
     named: tuple[str, ...] = ()  # the metrics that get a row below those tables even without a change
-    scenario: str = ""  # its name, if this is a point under scenarios
+    survival: tuple[Survival, ...] = ()  # if the sides share scenarios: one table of all sides, or one for each
+
+    # What limits the result.
+    notes: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()  # why the values may describe the clients, and not the system
+    lost: tuple[str, ...] = ()  # runs that are missing from the sides: see `store.lost`
+    gaps: dict[str, tuple[str, ...]] = {}  # by letter: why a gate can't pass, each with its remedy
     unequal: tuple[str, ...] = ()  # the letters of the sides whose faults are not the baseline's
     due_to_lag: tuple[UnknownChange, ...] = ()
     spared: tuple[Spared, ...] = ()  # at most one for each side of each pair
     first_leaders: dict[str, tuple[str, ...]] = {}  # by letter: the leaders' regions, if chance chose them
-    failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
-    undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
-    users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
-    survival: tuple[Survival, ...] = ()  # if the sides share scenarios: see `scenarios.shown_tables`
 
     @cached_property
     def findings_cache(self) -> dict[str, tuple["Finding", ...]]:
@@ -366,7 +379,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         verdicts: dict[str, dict[str, Valid]] = {}
         for row in self.judged:
             if row.kind == "check":
-                verdict_by_letter = verdicts.setdefault(row.name, {"a": row.a})
+                verdict_by_letter = verdicts.setdefault(row.name, {BASELINE: row.a})
                 verdict_by_letter[row.of] = row.b
         return verdicts
 

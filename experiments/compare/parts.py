@@ -19,8 +19,8 @@ from splitbrain.experiments.compare.metrics.rows import labelled_rows, metric_ro
 from splitbrain.experiments.compare.metrics.shift import shift_rows
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.metrics.verdicts import matched_rows
-from splitbrain.experiments.compare.sides.pairing import Matched, Side, by_letter, is_identical, label
-from splitbrain.experiments.compare.sides.points import scenario_titles
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, Pairs, Side, by_letter, is_identical, label
+from splitbrain.experiments.compare.sides.points import WHOLE, Points, scenario_titles
 from splitbrain.experiments.compare.users.faults import (
     has_equal_faults,
     has_unequal_times,
@@ -50,14 +50,14 @@ class Scope(NamedTuple):
 
     titles: Mapping[str, str]  # of the sides, by letter
     shown: Sequence[str]  # the names of the metrics to show
-    judges_users: bool  # whether the requests of the users are tested, and vote in place of the stock metrics
-    with_shift: bool  # this and `brief` are arguments of `compare_sides`
-    brief: bool
-    voting: Sequence[str]  # the metrics of `shown` that vote even if users are judged
-    is_table: bool = False  # whether the points are those of a table of scenarios: see `SideTests`
-    skipped: Collection[str] = ()  # identical points, whose tables of users are not read
+    judges_users: bool  # whether the requests of the users are tested; they then replace most metrics in the verdict
+    with_shift: bool  # whether the latency is compared at each percentile
+    brief: bool  # whether to leave out the metrics with labels that are not shown
+    voting: Sequence[str]  # the metrics of `shown` that enter the verdict even if users are judged
+    has_scenarios: bool = False  # whether the points are those of a table of scenarios
+    identical_points: Collection[str] = ()  # where the sides' requests are the same, and need not be read
 
-    def is_needed(self, name: str) -> bool:
+    def needs_row(self, name: str) -> bool:
         """Whether a metric with labels gets a row.
 
         The metrics of one function in one phase are too many for that; they appear only in the rows of groups.
@@ -85,37 +85,35 @@ class _TestedRows(NamedTuple):
     groups: Sequence[MetricRow]
 
 
-def untested_parts(
-    sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], *, judges_users: bool
-) -> list[Comparison]:
+def untested_parts(sides: Sequence[Side], points: Points, *, judges_users: bool) -> list[Comparison]:
     """A comparison for each point, with its runs and their harms."""
     baseline_plans: list[Plan] = []
-    for matched in points.values():
-        for pair in matched.values():
+    for pairs in points.values():
+        for pair in pairs.values():
             baseline_plans += [run.plan for run in pair.a]
     short_titles = short_names(baseline_plans) | scenario_titles(points)
 
     parts = []
-    for point, matched in points.items():
-        part = replace(_untested_part(sides, matched), point=point, short_point=short_titles.get(point, ""))
+    for point, pairs in points.items():
+        part = replace(_untested_part(sides, pairs), point=point, short_point=short_titles.get(point, ""))
         if judges_users:
-            part = replace(part, matched=matched)
+            part = replace(part, matched=pairs)
         parts.append(part)
     return parts
 
 
-def _untested_part(sides: Sequence[Side], matched: Mapping[str, Matched]) -> Comparison:
-    runs = by_letter(matched)
-    scenario = scenario_of(runs["a"][0].plan) if runs["a"] else None
+def _untested_part(sides: Sequence[Side], pairs: Pairs) -> Comparison:
+    runs = by_letter(pairs)
+    scenario = scenario_of(runs[BASELINE][0].plan) if runs[BASELINE] else None
     return Comparison(
-        identical=all(is_identical(pair) for pair in matched.values()),
+        identical=all(is_identical(pair) for pair in pairs.values()),
         sides=tuple(_side_with_runs(side, runs[side.letter]) for side in sides if side.letter in runs),
         differs=(),
         judged=(),
         metrics=(),
         scenario=scenario.name if scenario else "",
-        unequal=tuple(letter for letter, pair in matched.items() if not has_equal_faults(pair)),
-        spared=tuple(_spared(matched)),
+        unequal=tuple(letter for letter, pair in pairs.items() if not has_equal_faults(pair)),
+        spared=tuple(_spared(pairs)),
         first_leaders=first_leaders(runs),
     )
 
@@ -132,7 +130,7 @@ def _side_with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
 
 
 def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
-    """The harms that a cell would show for these runs and those of the typical run, the worst first."""
+    """The harms that a table of harms would show for these runs and those of the typical run, the worst first."""
     if not runs:
         return ()
     cell = whole([Run(run.plan, run.summary) for run in runs if run.summary])
@@ -141,11 +139,11 @@ def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
     return worst_first(dict.fromkeys(harms))
 
 
-def _spared(matched: Mapping[str, Matched]) -> Iterator[Spared]:
+def _spared(pairs: Pairs) -> Iterator[Spared]:
     """For each side of each pair, the first step of the faults that it left untested more often than the other side."""
-    for letter, pair in matched.items():
+    for letter, pair in pairs.items():
         if baseline_steps := spared_steps(pair.a, pair.b):
-            yield _spared_step(letter, "a", baseline_steps[0], pair.a)
+            yield _spared_step(letter, BASELINE, baseline_steps[0], pair.a)
         if side_steps := spared_steps(pair.b, pair.a):
             yield _spared_step(letter, letter, side_steps[0], pair.b)
 
@@ -155,14 +153,12 @@ def _spared_step(letter: str, side: str, step: StepRecord, runs: Sequence[Stored
     return Spared(of=letter, side=side, step=step, is_undone_command=not is_called_untested)
 
 
-def tested_parts(
-    parts: Sequence[Comparison], points: Mapping[str, Mapping[str, Matched]], scope: Scope, requests: Requests
-) -> Iterator[Comparison]:
+def tested_parts(parts: Sequence[Comparison], points: Points, scope: Scope, requests: Requests) -> Iterator[Comparison]:
     """The `untested_parts` with the results of their tests."""
     rows = _test_all_pairs(points, scope, requests)
-    pair_count = sum(len(matched) for matched in points.values())
-    for untested, (point, matched) in zip(parts, points.items(), strict=True):
-        letters = {_pair_key(letter, point): letter for letter in matched}
+    pair_count = sum(len(pairs) for pairs in points.values())
+    for untested, (point, pairs) in zip(parts, points.items(), strict=True):
+        letters = {_pair_key(letter, point): letter for letter in pairs}
         part = replace(
             untested,
             judged=_with_letters(rows.judged, letters),
@@ -171,47 +167,49 @@ def tested_parts(
             groups=_with_letters(rows.groups, letters),
         )
         if scope.judges_users:
-            part = _with_users(part, matched, scope, requests, pair_count=pair_count)
+            part = _with_users(part, pairs, scope, requests, pair_count=pair_count)
             part = with_anomalies(part, _anomalies_with_letters(rows.anomalies, letters))
-        part = without_lag_changes(part, matched)
-        letters_with_unequal_times = [letter for letter, pair in matched.items() if has_unequal_times(pair)]
+        part = without_lag_changes(part, pairs)
+        letters_with_unequal_times = [letter for letter, pair in pairs.items() if has_unequal_times(pair)]
         if letters_with_unequal_times:
             part = without_whole_runs(part, letters_with_unequal_times)
         yield part
 
 
-def _test_all_pairs(points: Mapping[str, Mapping[str, Matched]], scope: Scope, requests: Requests) -> _TestedRows:
+def _test_all_pairs(points: Points, scope: Scope, requests: Requests) -> _TestedRows:
     """Test the pairs of all points as one family, so that more points raise no more false alarms."""
-    pairs: dict[str, Matched] = {}
+    family: dict[str, Matched] = {}
     point_by_key: dict[str, str] = {}
     titles = dict(scope.titles)
-    for point, matched in points.items():
-        for letter, pair in matched.items():
+    for point, pairs in points.items():
+        for letter, pair in pairs.items():
             key = _pair_key(letter, point)
-            pairs[key] = pair
+            family[key] = pair
             point_by_key[key] = point
             titles[key] = scope.titles[letter]
 
     # Verdicts, metrics and anomalies are in the same family too, so each kind is told how many tests the others make.
-    verdict_tests = sum(row.p is not None for row in matched_rows(pairs))
-    metrics = metric_rows(pairs, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.is_needed)
+    verdict_tests = sum(row.p is not None for row in matched_rows(family))
+    metrics = metric_rows(
+        family, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.needs_row
+    )
     metric_tests = sum(row.shown and row.p is not None for row in metrics)
 
     metrics_by_point: dict[str, list[MetricRow]] = {point: [] for point in points}
     for row in metrics:
         metrics_by_point[point_by_key[row.of]].append(row)
     return _TestedRows(
-        judged=tuple(matched_rows(pairs, other_tests=metric_tests)),
+        judged=tuple(matched_rows(family, other_tests=metric_tests)),
         metrics=metrics_by_point,
-        anomalies=tuple(anomaly_rows(pairs, other_tests=verdict_tests + metric_tests)) if scope.judges_users else (),
-        shift=shift_rows(pairs, requests.percentiles) if scope.with_shift else (),
-        groups=group_rows(pairs, titles) if scope.judges_users and not scope.brief else (),
+        anomalies=tuple(anomaly_rows(family, other_tests=verdict_tests + metric_tests)) if scope.judges_users else (),
+        shift=shift_rows(family, requests.percentiles) if scope.with_shift else (),
+        groups=group_rows(family, titles) if scope.judges_users and not scope.brief else (),
     )
 
 
 def _pair_key(letter: str, point: str) -> str:
     """What stands for a side's letter while the rows of all points are tested together."""
-    return f"{letter} {point}" if point else letter
+    return f"{letter} {point}" if point != WHOLE else letter
 
 
 def _with_letters(rows: Iterable[_Row], letters: Mapping[str, str]) -> tuple[_Row, ...]:
@@ -226,24 +224,22 @@ def _anomalies_with_letters(anomalies: Iterable[AnomalyRow], letters: Mapping[st
             yield AnomalyRow(anomaly, replace(row, of=letters[row.of]))
 
 
-def _with_users(
-    part: Comparison, matched: Mapping[str, Matched], scope: Scope, requests: Requests, *, pair_count: int
-) -> Comparison:
-    """The part with its table of users, which votes in place of the stock metrics if every side has requests."""
-    runs_by_letter = by_letter(matched)
+def _with_users(part: Comparison, pairs: Pairs, scope: Scope, requests: Requests, *, pair_count: int) -> Comparison:
+    """The part with its table of users, which votes in place of most metrics if every side has requests."""
+    runs_by_letter = by_letter(pairs)
     outages = {}
     for letter, runs in runs_by_letter.items():
         if outage := outage_of(runs):
             outages[letter] = outage
-    labelled = () if scope.brief else tuple(labelled_rows(matched))
+    labelled = () if scope.brief else tuple(labelled_rows(pairs))
     part = replace(part, outages=outages, labelled=labelled, named=tuple(scope.shown))
 
     tested: Comparison | None
-    if part.point in scope.skipped:  # the sides are identical there, so nothing is left undecided
-        tested = replace(part, undecided=dict.fromkeys(matched, Undecided()))
+    if part.point in scope.identical_points:  # the sides are identical there, so nothing is left undecided
+        tested = replace(part, undecided=dict.fromkeys(pairs, Undecided()))
     else:
-        tested = with_users_tested(part, matched, requests.user_tables, pairs=pair_count, is_table=scope.is_table)
-    if tested is None:  # some side has no requests, so the stock metrics keep their votes
+        tested = with_users_tested(part, pairs, requests.user_tables, pairs=pair_count, is_table=scope.has_scenarios)
+    if tested is None:  # some side has no requests, so all shown metrics keep their votes
         return part
 
     all_runs = [run for runs in runs_by_letter.values() for run in runs]

@@ -1,9 +1,23 @@
 """Finds the sides of a comparison, pairs their runs, and names them.
 
-named.py    finds them in a store (split.py: in any selection of runs; tagged.py: those of a tag)
-pairing.py  finds the partners of their runs (points.py: by variant and matrix point; scenarios.py: by place)
-setups.py   what a design is, apart from its seeds (parameters.py: the settings of a run as dotted paths)
-titles.py   names sides by the settings in which they differ (settings.py; json_titles.py: in older keys of the JSON)
-history.py  what changed between two groups of one experiment
-filtered_out.py  the runs of a side that the filters left out
+Finding
+    named.py         the sides that some names or filters stand for in a store
+    split.py         a side for each design in any selection of runs
+    tagged.py        the newest runs of a tag
+    filtered_out.py  the runs of a side that the filters left out
+    prepared.py      measures the runs of all sides alike, and gives the sides their titles
+
+Pairing
+    pairing.py       the types of a side, and the partners of its runs in the baseline
+    all_pairs.py     pairs every side with the baseline, as a whole and at each point
+    points.py        splits a pair by variant and matrix point
+    scenarios.py     pairs the places of scenarios
+
+Naming
+    parameters.py    the settings of a run as dotted paths, and which differ between sides
+    setups.py        what a design is, apart from its seeds
+    settings.py      the settings in which designs differ, with short titles
+    titles.py        names sides by those settings
+    json_titles.py   the titles in the older keys of the JSON
+    history.py       what changed between two groups of one experiment
 """

@@ -1,10 +1,13 @@
-"""Splits two sides into the variants and matrix points that both have, because no client saw a mean over them."""
+"""Splits two sides into *points*: the scenarios, variants and matrix points that both have.
+
+Each is judged by itself, because no client saw a mean over them.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, TypeAlias
 
-from splitbrain.experiments.compare.sides.pairing import Matched, as_in_file, coordinates_of, match
+from splitbrain.experiments.compare.sides.pairing import Matched, Pairs, as_in_file, coordinates_of, match
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, code, parameters
 from splitbrain.experiments.define.plan import plain_text
 from splitbrain.experiments.define.plan.plan import last_word
@@ -14,13 +17,17 @@ from splitbrain.experiments.results.store import StoredRun
 
 SELF_EXPLAINING = ("experiment", "variant", "fabric", SCENARIO, PLACE)  # their value alone names a point
 MIXED = "all runs"  # the point of a side that has none in common with the baseline
+WHOLE = ""  # the name of a whole comparison, where it is treated as a single point
+
+Points: TypeAlias = Mapping[str, Pairs]
+"""By the name of each point, the sides' runs there, matched with the baseline's."""
 
 
 def split_by_point(baseline: Sequence[StoredRun], matched: Matched) -> dict[str, Matched]:
     """The name of each point -> its runs, in the order of their file.
 
     Args:
-        baseline: all runs of side a, so that a point has the same name for every other side.
+        baseline: all runs of the baseline, so that a point has the same name for every other side.
     """
     axes = [axis for axis in matched.shared if _varies(axis, baseline)]
     runs = (*matched.a, *matched.b)
@@ -29,20 +36,20 @@ def split_by_point(baseline: Sequence[StoredRun], matched: Matched) -> dict[str,
         coordinates = {run.path: _settings(run) | coordinates[run.path] for run in runs}
         of_a = [coordinates[run.path] for run in matched.a]
         of_b = [coordinates[run.path] for run in matched.b]
-        axes = _refined(axes, of_a, of_b)
+        axes = _with_dividing_settings(axes, of_a, of_b)
     titles = _schedule_titles(baseline)
     for values in coordinates.values():
         scenario = values.get(SCENARIO, "")
         values[SCENARIO] = titles.get(scenario, scenario)
 
-    def by_name(side: Sequence[StoredRun]) -> dict[str, list[StoredRun]]:
+    def runs_by_point(side: Sequence[StoredRun]) -> dict[str, list[StoredRun]]:
         points: dict[str, list[StoredRun]] = {}
         for run in as_in_file(side):
             name = " ".join(_words(coordinates[run.path], axes)) or MIXED
             points.setdefault(name, []).append(run)
         return points
 
-    points_a, points_b = by_name(matched.a), by_name(matched.b)
+    points_a, points_b = runs_by_point(matched.a), runs_by_point(matched.b)
     return {name: match(points_a.get(name, []), points_b.get(name, [])) for name in points_a | points_b}
 
 
@@ -63,19 +70,22 @@ def _schedule_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
     return titles if len(set(titles.values())) == len(titles) else {}
 
 
-def scenario_titles(points: Mapping[str, Mapping[str, Matched]]) -> dict[str, str]:
+def scenario_titles(points: Points) -> dict[str, str]:
     """Point -> the title of its scenario's row, with its design and place; only where that tells it from the others."""
-    pairs = [pair for sides in points.values() for pair in sides.values()]
-    designs = {design_of(run.plan) for pair in pairs for run in pair.a}
+    baseline_designs: set[str] = set()
+    for pairs in points.values():
+        for pair in pairs.values():
+            baseline_designs.update(design_of(run.plan) for run in pair.a)
     titles = {}
-    for point, sides in points.items():
-        plans = [run.plan for pair in sides.values() for run in (*pair.a, *pair.b)]
+    for point, pairs in points.items():
+        plans = [run.plan for pair in pairs.values() for run in (*pair.a, *pair.b)]
         scenarios = [plan.scenario for plan in plans if plan.scenario]
-        if point and len({scenario.name for scenario in scenarios}) == 1:
-            design = design_of(plans[0]) if len(designs) > 1 else ""
-            place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
-            title = title_at(row_title(plans), place)
-            titles[point] = f"{design}: {title}" if design else title
+        if point == WHOLE or len({scenario.name for scenario in scenarios}) != 1:
+            continue
+        design = design_of(plans[0]) if len(baseline_designs) > 1 else ""
+        place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
+        title = title_at(row_title(plans), place)
+        titles[point] = f"{design}: {title}" if design else title
     counts = Counter(titles.values())
     return {point: title for point, title in titles.items() if counts[title] == 1}
 
@@ -85,16 +95,17 @@ def _settings(run: StoredRun) -> dict[str, str]:
     return {path: plain_text(value) for path, value in settings.items() if path not in NO_SETTINGS}
 
 
-def _refined(axes: list[str], a: Sequence[dict[str, str]], b: Sequence[dict[str, str]]) -> list[str]:
+def _with_dividing_settings(axes: list[str], a: Sequence[dict[str, str]], b: Sequence[dict[str, str]]) -> list[str]:
     """Add the settings that divide both sides alike, as when each has a group from before a change and one after."""
 
-    def cells(side: Sequence[dict[str, str]], paths: Sequence[str]) -> set[tuple[str | None, ...]]:
-        return {tuple(map(run.get, paths)) for run in side}
+    def points_of(side: Sequence[dict[str, str]], paths: Sequence[str]) -> set[tuple[str | None, ...]]:
+        return {tuple(map(settings.get, paths)) for settings in side}
 
-    for path in dict.fromkeys(path for run in a for path in run):
-        finer = [*axes, path]
-        if len(cells(a, finer)) > len(cells(a, axes)) and cells(a, finer) == cells(b, finer):
-            axes = finer
+    for path in dict.fromkeys(path for settings in a for path in settings):
+        finer_axes = [*axes, path]
+        finer_points = points_of(a, finer_axes)
+        if len(finer_points) > len(points_of(a, axes)) and finer_points == points_of(b, finer_axes):
+            axes = finer_axes
     return axes
 
 

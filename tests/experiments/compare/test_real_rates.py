@@ -13,11 +13,12 @@ import pytest
 from support.command import write
 from support.stores.compare_pool import slim
 
-from splitbrain.experiments.compare import Comparison, Runs, builder, compare_sides
+from splitbrain.experiments.compare import Comparison, Runs, compare_sides, tested
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.comparison import CHANGES
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.compare.metrics.shown_metrics import COMPARED
+from splitbrain.experiments.compare.sides import prepared
 from splitbrain.experiments.compare.users.stored_tables import classified_table
 from splitbrain.experiments.compare.words import SMALL, assessment
 from splitbrain.experiments.define.plan.unfold import unfold
@@ -45,8 +46,8 @@ Pool = dict[int, list[StoredRun]]  # by seed
 @pytest.fixture(autouse=True)
 def _tables_read_once(monkeypatch: pytest.MonkeyPatch) -> None:
     read = cache(lambda path: classified_table(open_run(path)))
-    monkeypatch.setattr(builder, "classified_table", lambda run: read(run.path))
-    monkeypatch.setattr(builder, "with_users", lambda run: run)
+    monkeypatch.setattr(tested, "classified_table", lambda run: read(run.path))
+    monkeypatch.setattr(prepared, "with_users", lambda run: run)
 
 
 @pytest.fixture(scope="module", params=FILES)

@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 from support.command import ended, splitbrain, start, write
 
-from splitbrain.experiments.compare import builder
+from splitbrain.experiments.compare import compare_sides, tested
 from splitbrain.experiments.compare.sides.pairing import Runs, by_design
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.results.harms import impact
@@ -56,7 +56,7 @@ def cached(store):
 def test_after_a_table_no_command_finds_its_harms_or_tests_it_again(original, store):
     """The second table has copies of the runs, with other ids, in a copy of the store."""
     commands = [("run", original / "small.yaml"), ("show", "@last-group"), ("compare",), ("report", "@last-group")]
-    with spy(impact, "impact_of") as harms, spy(builder, "tested_parts") as tests:
+    with spy(impact, "impact_of") as harms, spy(tested, "tested_parts") as tests:
         assert [splitbrain(*command, store=store).code for command in commands] == [0] * len(commands)
         with spy(bundle, "opened") as records:
             assert splitbrain(*commands[-1], store=store).code == 0
@@ -123,13 +123,13 @@ def test_each_side_and_option_of_a_comparison_is_in_the_key(store):
     options = [{"metrics": ["ok"]}, {"metrics": ["availability"]}, {"with_shift": False}, {"brief": True}]
     options += [{"every": True}, {"labelled": True}, {"pooled": True}]
     shutil.rmtree(store / CACHE)
-    with spy(builder, "tables_of") as tested:
+    with spy(tested, "tables_of") as reads:
         for _ in range(2):
             for selection in selections:
-                builder.compare_sides(selection)
+                compare_sides(selection)
             for option in options:
-                builder.compare_sides(sides, **option)
-            assert tested.call_count == len(selections) + len(options)
+                compare_sides(sides, **option)
+            assert reads.call_count == len(selections) + len(options)
 
 
 def test_a_run_with_loaded_classes_is_not_cached_but_one_with_their_description_is(tmp_path):

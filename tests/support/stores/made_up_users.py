@@ -11,7 +11,7 @@ from unittest.mock import patch
 import numpy as np
 from support.stores.compared_runs import stored
 
-from splitbrain.experiments.compare import Runs, builder
+from splitbrain.experiments.compare import Runs, compare_sides, tested
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import Group, Requests
 from splitbrain.experiments.measure.users.table import Table
@@ -60,5 +60,5 @@ def compared(a, b, *, first=0, metrics=({}, {}), **more):
         for name, tables, start, own in zip(("old", "new"), (a, b), (0, first), metrics, strict=True)
     ]
     ids = (run.origin.run for side in sides for run in side.runs)
-    with patch.object(builder, "tables_of", return_value=(dict(zip(ids, (*a, *b), strict=True)), [])):
-        return builder.compare_sides(sides, with_shift=False, brief=True)
+    with patch.object(tested, "tables_of", return_value=(dict(zip(ids, (*a, *b), strict=True)), [])):
+        return compare_sides(sides, with_shift=False, brief=True)
