@@ -5,5 +5,7 @@ Only programs read these. The verdict and the gate rest on windows of time inste
 
 users.py       the groups, and the metrics that each is judged by
 groups.py      tests which of them changed
-user_table.py  their values on each side (user_rows.py: which users share a row)
+user_table.py  the table of their values: which metrics it shows in each phase
+user_rows.py   which groups share a row, and its title
+user_cells.py  a row's value on each side, and whether that is better or worse
 """

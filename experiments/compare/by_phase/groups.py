@@ -3,10 +3,13 @@
 The groups are a family of tests of their own, so that they cost the metrics of the whole run no power. Those of the
 steady state are tested apart from those of the faults, which are many more and noisier.
 
-A change must show in every seed. Its chance is that of two modes in the group itself (`two_modes_p`), plus the smaller
-of two estimates for the rest of its family: that of `noise.py` for the same metric, which finds large changes, and that
-of a t test with Bonferroni's correction, which finds precise ones. With few seeds the first term alone is too large.
-The change is then called probable, if equal sides would have given equal values.
+A change must show in every seed. The chance that noise does so is the sum of two terms:
+1. The group's own values have two modes, and each side happened to fall into one (`two_modes_p`).
+2. Any group of the family moved that far. This is the smaller of two estimates: one from the gaps in the other groups'
+   values (`Noise`), which finds large changes, and a t test with Bonferroni's correction, which finds precise ones.
+
+With few seeds the first term alone is too large. The change is then called probable if the second is small, and equal
+sides would have given equal values.
 
 Changes of different metrics are compared as levels: one level is a factor of two, or ten points of a share.
 """
@@ -15,9 +18,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import log2
 from typing import NamedTuple
 
-import msgspec
+from msgspec.structs import replace
 
-from splitbrain.experiments.compare.by_phase.users import LATENCIES, OUTAGE, PhaseUsers, judged_metrics
+from splitbrain.experiments.compare.by_phase.users import LATENCIES, OUTAGE, PhaseUsers, judged_group_metrics
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.metrics.classification import direction
 from splitbrain.experiments.compare.metrics.estimate import Values, two_modes_p
@@ -43,16 +46,19 @@ LEAST_AFFECTED = 10  # operations, in all runs of a side, that a change of the s
 
 
 class _Group(NamedTuple):
+    """One metric of one group of users."""
+
     metric: str  # without labels
     users: PhaseUsers
-    levels: Values
+    levels: Values  # the metric's value for each seed, in levels
 
 
 def group_rows(sides: Mapping[str, Matched], titles: Mapping[str, str]) -> tuple[MetricRow, ...]:
     """The metrics of groups that changed, or moved far in too few seeds; the largest change first.
 
     Args:
-        sides, titles: as for `metric_rows`.
+        sides: letter -> its runs matched with those of the baseline.
+        titles: letter -> the name of that side in notes.
     """
     rows = []
     for letter, matched in sides.items():
@@ -62,13 +68,13 @@ def group_rows(sides: Mapping[str, Matched], titles: Mapping[str, str]) -> tuple
         groups = list(_groups(matched, by_seed))
         for in_fault in (False, True):
             members = [group for group in groups if group.users.in_fault == in_fault]
-            family = _Family(members, matched, by_seed, tables=len(sides))
+            family = _Family(members, matched, by_seed, pair_count=len(sides))
             rows += [with_unanswered(row, matched, titles) for row in family.rows(letter)]
-    return tuple(sorted(rows, key=size, reverse=True))
+    return tuple(sorted(rows, key=weighted_levels, reverse=True))
 
 
-def size(row: MetricRow) -> float:
-    """The rank of a change: the levels between its medians, weighted."""
+def weighted_levels(row: MetricRow) -> float:
+    """The size of a change: the levels between its medians, weighted by how much its metric matters."""
     a, b = _levels(row.name, (row.a or 0.0, row.b or 0.0))
     return abs(b - a) * WEIGHTS.get(MetricName.parse(row.name).metric, 1)
 
@@ -86,40 +92,43 @@ def _groups(matched: Matched, by_seed: BySeed) -> Iterator[_Group]:
     of_b = set(metric_names(matched.b))
     names = [name for name in metric_names(matched.a) if name in of_b]
     is_closed = any(map(is_closed_loop, (*matched.a, *matched.b)))
-    for name, users in judged_metrics(names, is_closed=is_closed).items():
-        a, b = (values_of(name, runs) for runs in (matched.a, matched.b))
-        values = by_seed.reduce(a, b, method="differences").values
+    for name, users in judged_group_metrics(names, is_closed_loop=is_closed).items():
+        values = by_seed.reduce(values_of(name, matched.a), values_of(name, matched.b), method="differences").values
         metric = MetricName.parse(name).metric
-        if values.a and values.b and _has_enough(metric, users, matched, values):
+        if values.a and values.b and _has_enough_operations(metric, users, matched, values):
             yield _Group(metric, users, values._replace(a=_levels(name, values.a), b=_levels(name, values.b)))
 
 
-def _has_enough(metric: str, users: PhaseUsers, matched: Matched, values: Values) -> bool:
+def _has_enough_operations(metric: str, users: PhaseUsers, matched: Matched, values: Values) -> bool:
     """Whether a few operations could not have made the change. Earlier releases did not count those of phases."""
     name = users.metric("operations")
-    counts = [values_of(name, runs) for runs in (matched.a, matched.b)]
-    if all(count is None for side in counts for count in side):
+    counts_a = [count for count in values_of(name, matched.a) if count is not None]
+    counts_b = [count for count in values_of(name, matched.b) if count is not None]
+    if not counts_a and not counts_b:
         return True
-    fewer, more = sorted(sum(filter(None, side)) for side in counts)
+    fewer, more = sorted((sum(counts_a), sum(counts_b)))
     if metric == "availability":
-        return (max(*values.a, *values.b) - min(*values.a, *values.b)) * more >= LEAST_AFFECTED
-    return (fewer if metric in LATENCIES else more) >= LEAST_OPERATIONS.get(metric, 0)
+        shares = (*values.a, *values.b)
+        return (max(shares) - min(shares)) * more >= LEAST_AFFECTED
+    if metric in LATENCIES:
+        return fewer >= LEAST_OPERATIONS[metric]
+    return more >= LEAST_OPERATIONS.get(metric, 0)
 
 
 class _Family:
     """Groups that are tested together, of one side against the baseline."""
 
-    def __init__(self, groups: Sequence[_Group], matched: Matched, by_seed: BySeed, *, tables: int) -> None:
+    def __init__(self, groups: Sequence[_Group], matched: Matched, by_seed: BySeed, *, pair_count: int) -> None:
         self.groups = groups
         self.matched = matched
         self.by_seed = by_seed
-        self.tables = tables  # the number of pairs that are tested: one for each side at each point
+        self.pair_count = pair_count  # that are tested: one for each side at each point
         self.noise: dict[str, Noise] = {}
         for metric in {group.metric for group in groups}:
             levels = [group.levels for group in groups if group.metric == metric]
             self.noise[metric] = Noise(levels, is_controlled=by_seed.is_controlled, least=LARGE)
-        self.phases = len({group.users.phase for group in groups})
-        self.seeds = tuple(len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
+        self.phase_count = len({group.users.phase for group in groups})
+        self.seed_count = min(len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
 
     def rows(self, letter: str) -> Iterator[MetricRow]:
         for group in self.groups:
@@ -129,23 +138,31 @@ class _Family:
     def _row(self, group: _Group, letter: str) -> MetricRow | None:
         """The row of a group whose seeds all moved in one direction; None if that shows nothing."""
         metric = measured(group.users.metric(group.metric), letter, self.matched, self.by_seed)
-        row = metric.row
         estimated = metric.found
         if estimated is None or abs(estimated.change) < metric.least:
             return None
+
+        # Both gaps are in levels. `gap` is between partners if the pair is controlled, and otherwise the same.
+        gap_between_ranges = gap_of(group.levels, by_pairs=False)
         gap = gap_of(group.levels, by_pairs=self.by_seed.is_controlled)
-        apart = gap_of(group.levels, by_pairs=False)
-        by_modes = two_modes_p(*group.levels.counts)
-        by_gap = self.noise[group.metric].chance(gap) if apart >= LARGE or gap >= OBVIOUS else 1.0
-        by_test = 1.0 if estimated.p is None else estimated.p * len(self.groups) + by_modes * (self.phases - 1)
-        chance = (by_modes + min(by_gap, by_test)) * self.tables
-        row = msgspec.structs.replace(row, p_holm=min(1.0, chance), votes=False)
-        if chance <= ALPHA:
-            return msgspec.structs.replace(row, word=direction(row, estimated))
-        if min(group.levels.counts) < min(*self.seeds, ENOUGH_SEEDS):
+        p_modes = two_modes_p(*group.levels.counts)
+        p_gap = 1.0
+        if gap_between_ranges >= LARGE or gap >= OBVIOUS:
+            p_gap = self.noise[group.metric].chance(gap)
+        p_test = 1.0
+        if estimated.p is not None:
+            p_test = estimated.p * len(self.groups) + p_modes * (self.phase_count - 1)
+
+        p = (p_modes + min(p_gap, p_test)) * self.pair_count
+        row = replace(metric.row, p_holm=min(1.0, p), votes=False)
+        if p <= ALPHA:
+            return replace(row, word=direction(row, estimated))
+
+        # The change is not confirmed. It may still be probable, or large enough to be named.
+        if min(group.levels.counts) < min(self.seed_count, ENOUGH_SEEDS):
             return None
-        row = msgspec.structs.replace(row, word="too few runs to say" if min(self.seeds) > 1 else "no noise estimate")
-        chance_without_modes = min(by_gap if apart >= OBVIOUS else 1.0, by_test) * self.tables
-        if self.by_seed.is_controlled and chance_without_modes <= ALPHA:
-            return msgspec.structs.replace(row, looks=direction(row, estimated))
+        row = replace(row, word="too few runs to say" if self.seed_count > 1 else "no noise estimate")
+        p_without_modes = min(p_gap, p_test) if gap_between_ranges >= OBVIOUS else p_test
+        if self.by_seed.is_controlled and p_without_modes * self.pair_count <= ALPHA:
+            return replace(row, looks=direction(row, estimated))
         return row if gap >= OBVIOUS else None

@@ -1,15 +1,24 @@
 """A table of metrics: a row for each group of users and phase, and a column for each side."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.by_phase.groups import OBVIOUS, size
-from splitbrain.experiments.compare.by_phase.user_rows import Changes, PhaseRow, Values, user_rows
-from splitbrain.experiments.compare.by_phase.users import BY_TIME, LATENCIES, OUTAGE, Phase, judged_phases, users_of
+from splitbrain.experiments.compare.by_phase.groups import OBVIOUS, weighted_levels
+from splitbrain.experiments.compare.by_phase.user_cells import Changes, PhaseCell, Spreads
+from splitbrain.experiments.compare.by_phase.user_rows import PhaseRow, user_rows
+from splitbrain.experiments.compare.by_phase.users import (
+    LATENCIES,
+    OF_CLOSED_LOOPS,
+    OUTAGE,
+    GroupMetric,
+    Phase,
+    group_metric_of,
+    judged_phases,
+)
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
-from splitbrain.experiments.compare.sides.pairing import Matched, is_closed_loop
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Pairs, is_closed_loop
 from splitbrain.experiments.measure.metrics.phases import STEADY
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.store import StoredRun
@@ -34,34 +43,41 @@ class PhaseSection(NamedTuple):
         return "in steady state" if self.phase == STEADY else " ".join(self.phase or ())
 
     @property
+    def cells(self) -> list[PhaseCell]:
+        return [cell for row in self.rows for cell in row.cells]
+
+    @property
     def marks(self) -> set[tuple[int, str]]:
         """The columns that have a better or worse cell, with that word."""
-        return {(column, cell.mark) for row in self.rows for column, cell in enumerate(row.cells) if cell.mark}
+        marks: set[tuple[int, str]] = set()
+        for row in self.rows:
+            marks.update((column, cell.mark) for column, cell in enumerate(row.cells) if cell.mark)
+        return marks
 
 
 def user_table(part: Comparison) -> Iterator[PhaseSection]:
     """For one of `Comparison.parts`: each phase's main metric, and the others if they show a further change."""
     pairs = part.matched.values()
-    runs = [*(run for pair in pairs for run in pair.a), *(run for pair in pairs for run in pair.b)]
+    runs = [run for pair in pairs for run in pair.a] + [run for pair in pairs for run in pair.b]
     is_closed = any(map(is_closed_loop, runs))
-    values: dict[tuple[str, Phase | None], Values] = {}
-    for name, spreads in _values(part.matched, runs).items():
-        if parsed := users_of(name):
-            metric, users = parsed
-            values.setdefault((metric, users.phase), {})[users] = spreads
+    spreads = _spreads_by_section(part.matched, runs)
     changes = {(row.name, row.of): row for row in (*part.shown, *part.groups)}
     letters = [side.letter for side in part.sides]
-    phases = judged_phases(phase for _, phase in values)
+    phases = judged_phases(phase for _, phase in spreads)
+
     for phase in phases:
-        seen: set[tuple[int, str]] = set()
-        for place, metric in enumerate(_metrics(phase, is_closed=is_closed)):
-            rows = user_rows(metric, values.get((metric, phase), {}), letters, changes)
-            section = PhaseSection(metric, phase, rows)
-            is_news = bool(section.marks - seen) and (not section.in_fault or _exceeds_steady(section, changes))
-            repeats_metric = len(phases) == len(rows) == 1
-            if rows and (place == 0 or is_news or _is_unanswered(section)):
-                seen |= section.marks
-                if not repeats_metric:
+        metrics = _metrics(phase, is_closed=is_closed)
+        shown_marks: set[tuple[int, str]] = set()
+        for metric in metrics:
+            if (metric, phase) not in spreads:
+                continue
+            section = PhaseSection(metric, phase, user_rows(metric, spreads[metric, phase], letters, changes))
+            has_new_mark = not section.marks <= shown_marks
+            is_news = has_new_mark and (not section.in_fault or _exceeds_steady(section, changes))
+            if metric == metrics[0] or is_news or _is_unanswered(section):
+                shown_marks |= section.marks
+                repeats_whole_run = len(phases) == 1 and len(section.rows) == 1
+                if not repeats_whole_run:
                     yield section
 
 
@@ -77,41 +93,50 @@ def _metrics(phase: Phase | None, *, is_closed: bool) -> tuple[str, ...]:
 
 
 def _is_unanswered(section: PhaseSection) -> bool:
-    spreads = (cell.spread for row in section.rows for cell in row.cells if cell.spread)
+    """Whether a section shows that some users lacked answers."""
+    spreads = [cell.spread for cell in section.cells if cell.spread]
     return section.metric == "availability" and any(spread.median < LEAST_ANSWERED for spread in spreads)
 
 
 def _exceeds_steady(section: PhaseSection, changes: Changes) -> bool:
     """Whether a fault adds to a change, and does not merely keep it from the steady state."""
-    cells = [cell for row in section.rows for cell in row.cells]
-    for cell in cells:
-        if cell.change and (parsed := users_of(cell.change.name)):
-            _, users = parsed
-            steady_metric = users._replace(phase=STEADY).metric(section.metric)
-            before = changes.get((steady_metric, cell.change.of))
-            if not before or (before.looks or before.word) != cell.mark or size(cell.change) >= size(before) + OBVIOUS:
-                return True
+    for cell in section.cells:
+        if not cell.change or not (group_metric := group_metric_of(cell.change.name)):
+            continue
+        steady_metric = group_metric.users._replace(phase=STEADY).metric(section.metric)
+        steady_change = changes.get((steady_metric, cell.change.of))
+        if not steady_change or (steady_change.looks or steady_change.word) != cell.mark:
+            return True
+        if weighted_levels(cell.change) >= weighted_levels(steady_change) + OBVIOUS:
+            return True
     return False
 
 
-def _values(sides: Mapping[str, Matched], runs: Sequence[StoredRun]) -> dict[str, dict[str, OverSeeds]]:
-    """Each metric that the table may show -> the letter of a side -> its value."""
-    groups = {name: parts for name in metric_names(runs) if (parts := users_of(name))}
-    phases = set(judged_phases(users.phase for _, users in groups.values()))
-    metrics = ("availability", *LATENCIES, *BY_TIME)
-    # A client that waits for a write sends no read. So the time of one function says little if all share the clients.
-    unsplit = BY_TIME if all(is_closed_loop(run) and len(run.plan.workloads) == 1 for run in runs) else ()
-    values: dict[str, dict[str, OverSeeds]] = {
-        name: {}
-        for name, (metric, users) in groups.items()
-        if metric in metrics and users.phase in phases and not (users.function and metric in unsplit)
-    }
-    for other, matched in sides.items():
-        by_seed = BySeed(matched)
-        for name, spreads in values.items():
-            for letter, side_runs, side in (("a", matched.a, by_seed.a), (other, matched.b, by_seed.b)):
-                if letter in spreads:
-                    continue
-                if spread := side.spread(values_of(name, side_runs), method="differences"):
-                    spreads[letter] = spread
-    return values
+def _spreads_by_section(pairs: Pairs, runs: Sequence[StoredRun]) -> dict[tuple[str, Phase | None], Spreads]:
+    """By metric and phase, what each group of users got on each side."""
+    by_seed = {letter: BySeed(pair) for letter, pair in pairs.items()}
+    sections: dict[tuple[str, Phase | None], Spreads] = {}
+    for name, (metric, users) in _metrics_in_table(runs).items():
+        by_letter: dict[str, OverSeeds] = {}
+        for letter, pair in pairs.items():
+            # The baseline's runs may differ from pair to pair. The first pair that has a value gives it.
+            if baseline_spread := by_seed[letter].a.spread(values_of(name, pair.a), method="differences"):
+                by_letter.setdefault(BASELINE, baseline_spread)
+            if spread := by_seed[letter].b.spread(values_of(name, pair.b), method="differences"):
+                by_letter[letter] = spread
+        sections.setdefault((metric, users.phase), {})[users] = by_letter
+    return sections
+
+
+def _metrics_in_table(runs: Sequence[StoredRun]) -> dict[str, GroupMetric]:
+    """The metrics that the table may show, by their full names."""
+    candidates = {name: group_metric for name in metric_names(runs) if (group_metric := group_metric_of(name))}
+    phases = judged_phases(users.phase for _, users in candidates.values())
+    functions_share_clients = all(is_closed_loop(run) and len(run.plan.workloads) == 1 for run in runs)
+    kept = {}
+    for name, (metric, users) in candidates.items():
+        if functions_share_clients and users.function and metric in OF_CLOSED_LOOPS:
+            continue  # a client that waits for a write sends no read, so one function's value says little
+        if metric in ("availability", *LATENCIES, *OF_CLOSED_LOOPS) and users.phase in phases:
+            kept[name] = candidates[name]
+    return kept

@@ -1,4 +1,4 @@
-"""Groups of users: the clients of a region that call a function, in steady state or in a fault."""
+"""Groups of users: the clients of a region that call a function, in one phase: the steady state, or a fault."""
 
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
@@ -8,15 +8,15 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.phases import STEADY, phase_of
 
 LATENCIES = ("latency_p50_ms", "latency_p99_ms")
-BY_TIME = ("uptime", "throughput_ops_s", "longest_outage_ms")  # what judges a closed loop
 OUTAGE = "longest_outage_ms"
+OF_CLOSED_LOOPS = ("uptime", "throughput_ops_s", OUTAGE)  # a client that waits sends nothing, so shares hide outages
 PLAIN_FUNCTIONS = {"read", "write", "add", "append", "transfer"}  # their plural is a noun
 
-Phase = tuple[str, str]  # its label and the label's value: ("during", "crash")
+Phase = tuple[str, str]  # as a metric's label and its value: ("during", "crash"), or STEADY
 
 
 class PhaseUsers(NamedTuple):
-    """A group of users. A part that is None is not restricted."""
+    """A group of users. None stands for all regions, all functions, or the whole run."""
 
     region: str | None
     function: str | None
@@ -35,7 +35,7 @@ class PhaseUsers(NamedTuple):
         return str(MetricName(name).with_labels(**labels))
 
     @property
-    def wholes(self) -> set["PhaseUsers"]:
+    def larger_groups(self) -> set["PhaseUsers"]:
         """The larger groups that this one is a part of, in the same phase."""
         return {self._replace(region=None), self._replace(function=None), PhaseUsers(None, None, self.phase)} - {self}
 
@@ -56,14 +56,21 @@ def users_text(regions: str, functions: Sequence[str]) -> str:
     return f"{calls} from {regions}" if regions else calls
 
 
-def users_of(name: str) -> tuple[str, PhaseUsers] | None:
+class GroupMetric(NamedTuple):
+    """The full name of a metric, taken apart."""
+
+    metric: str  # without labels
+    users: PhaseUsers
+
+
+def group_metric_of(name: str) -> GroupMetric | None:
     """A metric's bare name and its group; None if it has a label of another kind, such as a service."""
     if parts := phase_of(name):
-        return parts.metric, PhaseUsers(parts.region, parts.function, (parts.phase, parts.fault))
+        return GroupMetric(parts.metric, PhaseUsers(parts.region, parts.function, (parts.phase, parts.fault)))
     metric, pairs = MetricName.parse(name)
     labels = dict(pairs)
     users = PhaseUsers(labels.pop("region", None), labels.pop("op", None), None)
-    return None if labels else (metric, users)
+    return None if labels else GroupMetric(metric, users)
 
 
 def judged_phases(phases: Iterable[Phase | None]) -> list[Phase | None]:
@@ -77,37 +84,37 @@ def judged_phases(phases: Iterable[Phase | None]) -> list[Phase | None]:
     return judged
 
 
-def judged_metrics(names: Iterable[str], *, is_closed: bool) -> dict[str, PhaseUsers]:
+def judged_group_metrics(names: Iterable[str], *, is_closed_loop: bool) -> dict[str, PhaseUsers]:
     """The metrics that groups of users are judged by, among those that both sides have.
 
     Args:
-        is_closed: whether some clients form a closed loop.
+        is_closed_loop: whether some clients form a closed loop.
     """
     parsed = {}
     for name in names:
-        if MetricName.parse(name).labels and (metric_and_users := users_of(name)):
-            parsed[name] = metric_and_users
+        if MetricName.parse(name).labels and (group_metric := group_metric_of(name)):
+            parsed[name] = group_metric
     groups = {users for _, users in parsed.values()}
     phases = set(judged_phases(users.phase for users in groups))
     has_regions = len({users.region for users in groups} - {None}) > 1
     has_functions = len({users.function for users in groups} - {None}) > 1
-    split = {users.phase for users in groups if users.function and has_functions}
+    phases_with_functions = {users.phase for users in groups if users.function and has_functions}
     judged = {}
     for name, (metric, users) in parsed.items():
         if (users.region and not has_regions) or (users.function and not has_functions):
             continue  # the same operations as without that label
-        if metric in LATENCIES and users.function is None and users.phase in split:
+        if metric in LATENCIES and users.function is None and users.phase in phases_with_functions:
             continue  # a percentile of reads and writes together moves with their mix
-        if metric in _metrics_of(users, phases, is_closed=is_closed):
+        if metric in _judged_metrics_of(users, phases, is_closed_loop=is_closed_loop):
             judged[name] = users
     return judged
 
 
-def _metrics_of(users: PhaseUsers, phases: Collection[Phase | None], *, is_closed: bool) -> tuple[str, ...]:
+def _judged_metrics_of(users: PhaseUsers, phases: Collection[Phase | None], *, is_closed_loop: bool) -> tuple[str, ...]:
     """A region's longest outage is judged over the whole run too, because it may outlast its fault."""
     outage = (OUTAGE,) if users.phase is None and users.function is None else ()
     if users.phase not in phases:
         return outage
-    if not is_closed:
+    if not is_closed_loop:
         return ("availability", *LATENCIES, *outage)
-    return BY_TIME if users.in_fault else (*BY_TIME, *LATENCIES)
+    return OF_CLOSED_LOOPS if users.in_fault else (*OF_CLOSED_LOOPS, *LATENCIES)
