@@ -38,32 +38,31 @@ def with_filtered_out(
     noted_sides = []
     for side in sides:
         kept = [stored[run.path.name] for run in side.runs if run.path.name in stored]
-        designs, setups = set(map(_design_in_group, kept)), {entry.setup for entry in kept}
+        designs_in_groups = {_design_in_group(entry) for entry in kept}
+        setups = {entry.setup for entry in kept}
         dropped = set()
         for entry in unselected:
-            if _design_in_group(entry) in designs or (entry.folder in in_scope and entry.setup in setups):
-                dropped.add(_case_and_seed(entry))
-        dropped -= set(map(_case_and_seed, kept))
-        noted_sides.append(_noted(side, [seed for _, seed in dropped]))
+            is_of_own_group = _design_in_group(entry) in designs_in_groups
+            is_of_other_group = entry.folder in in_scope and entry.setup in setups
+            if is_of_own_group or is_of_other_group:
+                dropped.add((entry.setup, entry.seed))
+        dropped -= {(entry.setup, entry.seed) for entry in kept}  # a run that repeats a kept one is not missed
+        noted_sides.append(_with_note(side, dropped_seeds=[seed for _, seed in dropped]))
     return noted_sides
 
 
 def _design_in_group(entry: Entry) -> Hashable:
+    """What the runs of one command have in common if they differ only in their seed and scenario."""
     point = {path: value for path, value in entry.matrix.items() if path not in (SCENARIO, PLACE, *OF_SEEDS)}
     return entry.group or entry.folder, entry.experiment, entry.fabric, entry.variant, matrix_label(point)
 
 
-def _case_and_seed(entry: Entry) -> tuple[Hashable, int]:
-    """What runs that repeat each other have in common."""
-    return entry.setup, entry.seed
-
-
-def _noted(side: Runs, dropped_seeds: Sequence[int]) -> Runs:
-    """`dropped_seeds` has the seed of each run that was left out."""
+def _with_note(side: Runs, *, dropped_seeds: Sequence[int]) -> Runs:
+    """The side with a note on what was left out. `dropped_seeds` has the seed of each such run."""
     left_out = list(side.runs.left_out) if isinstance(side.runs, NewestRuns) else []
-    if not {run.plan.seed for run in side.runs}.isdisjoint(dropped_seeds):
+    kept_seeds = {run.plan.seed for run in side.runs}
+    if kept_seeds.intersection(dropped_seeds):
         left_out.append(f"{counted(len(dropped_seeds), 'run')}, by the filters; its values are those of the other runs")
     elif dropped_seeds:
-        seeds = seeds_text(sorted(set(dropped_seeds)))
-        left_out.append(f"{seeds}, by the filters; its values are those of the other seeds")
+        left_out.append(f"{seeds_text(dropped_seeds)}, by the filters; its values are those of the other seeds")
     return Runs(side.name, NewestRuns(side.runs, left_out, filtered_out=len(dropped_seeds)))

@@ -1,4 +1,8 @@
-"""What changed between two groups of one experiment: its variants, settings, seeds and code."""
+"""What changed between two groups of one experiment: its variants, settings, seeds and code.
+
+A *group* is the runs of one command. Each run is given as its `Entry` in the store's index, where its settings are only
+a hash. Plans are read only where those hashes differ.
+"""
 
 from collections.abc import Iterator, Sequence
 from functools import cache, partial
@@ -47,27 +51,27 @@ class GroupChange(NamedTuple):
         name = self.name if self.name.startswith("chaos.") else last_word(self.name)
         if self.kind == "axis":
             return _axis_text(name, self.before, self.after)
-        before, after = _short(self.before), _short(self.after)
-        if not (before and after) and isinstance(self.before, str) and isinstance(self.after, str):
-            before, after = map(_short, short_texts([self.before, self.after]))
-        return f"{name} {before} → {after}" if before and after else name
+        return _setting_text(name, self.before, self.after)
 
 
 def changes_text(changes: Sequence[GroupChange]) -> str:
     """All changes in one line, each once. Of the settings of faults it names only the first few."""
     settings = {change.name for change in changes if change.kind == "setting"}
-    texts, of_faults = [], []
+    texts = []
+    fault_texts = []
     for change in changes:
-        is_said_by_another = change.name in settings if change.kind == "axis" else change.name.startswith(f"{LATENCY}.")
-        if is_said_by_another:
-            continue
+        if change.kind == "axis" and change.name in settings:
+            continue  # the change of that setting says it
+        if change.kind != "axis" and change.name.startswith(f"{LATENCY}."):
+            continue  # the change of the latency as a whole says it
         if change.kind == "setting" and change.name.startswith("chaos."):
-            of_faults.append(change.text())
+            fault_texts.append(change.text())
         else:
             texts.append(change.text())
-    if rest := of_faults[MOST_OF_FAULTS:]:
-        of_faults[MOST_OF_FAULTS:] = [f"{len(rest)} more of chaos"]
-    return "; ".join(dict.fromkeys(texts + of_faults))
+    texts += fault_texts[:MOST_OF_FAULTS]
+    if len(fault_texts) > MOST_OF_FAULTS:
+        texts.append(f"{len(fault_texts) - MOST_OF_FAULTS} more of chaos")
+    return "; ".join(dict.fromkeys(texts))
 
 
 class History:
@@ -80,11 +84,14 @@ class History:
 
     def changes(self, before: Sequence[Entry], after: Sequence[Entry]) -> list[GroupChange]:
         """What differs between the readable runs of two groups."""
-        changes = [*_code(before, after), *_axes(before, after), *self._settings(_partners(before, after))]
+        changes = [*_code_changes(before, after), *_axis_changes(before, after), *self._setting_changes(before, after)]
         named = {change.name for change in changes}
-        files = [file for file in self._files(before, after) if file.name not in named]
+        files = [file for file in self._file_changes(before, after) if file.name not in named]
         # A new file is often a report, and a YAML file an experiment: they are named only for lack of another cause.
-        changes += [file for file in files if file.before and file.after and not file.name.endswith((".yaml", ".yml"))]
+        for file in files:
+            is_in_both = file.before and file.after
+            if is_in_both and not file.name.endswith((".yaml", ".yml")):
+                changes.append(file)
         if not changes and _has_other_results(before, after):
             changes += files or [GroupChange("results")]
         old_seeds = sorted({entry.seed for entry in before})
@@ -93,17 +100,17 @@ class History:
             changes.append(GroupChange("seeds", "seed", old_seeds, new_seeds))
         return changes
 
-    def _files(self, before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
+    def _file_changes(self, before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
         """The input files that differ, if both groups have recorded theirs."""
         if (old := self._inputs(before[0].group)) and (new := self._inputs(after[0].group)):
             for path in differing(old, new):
                 yield GroupChange("file", printable(new.name_of(path)), old.hashes.get(path), new.hashes.get(path))
 
-    def _settings(self, pairs: Sequence[tuple[_Hashes, _Hashes]]) -> list[GroupChange]:
+    def _setting_changes(self, before: Sequence[Entry], after: Sequence[Entry]) -> list[GroupChange]:
         """Each changed setting once. Those of faults come last, since one new step has many."""
         by_path: dict[str, GroupChange] = {}
         try:
-            for old, new in pairs:
+            for old, new in _settings_at_shared_points(before, after):
                 for difference in self._differences(old, new):
                     change = GroupChange("setting", difference.path, difference.values["a"], difference.values["b"])
                     by_path.setdefault(difference.path, change)
@@ -121,7 +128,7 @@ def _differences(folders: dict[str, Path], before: _Hashes, after: _Hashes) -> l
     return [difference for difference in replaced_settings(old, new) if difference.path not in NO_SETTINGS]
 
 
-def _partners(before: Sequence[Entry], after: Sequence[Entry]) -> list[tuple[_Hashes, _Hashes]]:
+def _settings_at_shared_points(before: Sequence[Entry], after: Sequence[Entry]) -> list[tuple[_Hashes, _Hashes]]:
     """The old and the new settings at each point that both groups have, on the axes that they share.
 
     The variant is an axis too. Groups that share no axis, such as a sweep and a plain run, are compared as wholes.
@@ -144,14 +151,17 @@ def _settings_by_point(group: Sequence[Entry], axes: Sequence[str]) -> dict[str,
 
 
 def _coordinates(entry: Entry) -> dict[str, Any]:
-    return ({"variant": entry.variant} if entry.variant else {}) | entry.matrix
+    """A run's value on each axis. Its variant counts as one."""
+    if entry.variant:
+        return {"variant": entry.variant, **entry.matrix}
+    return dict(entry.matrix)
 
 
 def _point(entry: Entry) -> str:
     return repr(sorted(_coordinates(entry).items()))
 
 
-def _axes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
+def _axis_changes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
     old, new = _values_by_axis(before), _values_by_axis(after)
     for axis in old | new:
         old_values, new_values = old.get(axis, {}), new.get(axis, {})
@@ -160,6 +170,7 @@ def _axes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChan
 
 
 def _values_by_axis(group: Sequence[Entry]) -> dict[str, dict[str, Any]]:
+    """The distinct values of each axis, by their `repr`, since some can't be hashed."""
     axes: dict[str, dict[str, Any]] = {}
     for entry in group:
         for axis, value in _coordinates(entry).items():
@@ -167,7 +178,7 @@ def _values_by_axis(group: Sequence[Entry]) -> dict[str, dict[str, Any]]:
     return axes
 
 
-def _code(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
+def _code_changes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
     """The user's files that both groups have and that differ, and splitbrain's own release."""
     old, new = _code_by_file(before), _code_by_file(after)
     for name in new:
@@ -189,6 +200,14 @@ def _has_other_results(before: Sequence[Entry], after: Sequence[Entry]) -> bool:
 
 def _digests(group: Sequence[Entry]) -> dict[tuple[str, int], str | None]:
     return {(_point(entry), entry.seed): entry.digest for entry in group if entry.state == "complete"}
+
+
+def _setting_text(name: str, before: Any, after: Any) -> str:
+    """Such as `fsync 1ms → 7ms`; only the name if a value is too long, even when shortened."""
+    old, new = _short(before), _short(after)
+    if not (old and new) and isinstance(before, str) and isinstance(after, str):
+        old, new = map(_short, short_texts([before, after]))
+    return f"{name} {old} → {new}" if old and new else name
 
 
 def _axis_text(name: str, before: Sequence[Any], after: Sequence[Any]) -> str:

@@ -1,8 +1,9 @@
 """The titles that sides have in the JSON keys of releases up to ef2f991, by which scripts look them up."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
-import msgspec
+from msgspec.structs import replace
 
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Side, seeds_text
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, Difference
@@ -11,6 +12,7 @@ from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.plan import last_word
 from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.names import design_names
 
 LONGEST = 32  # the most characters of a generated title, which heads a column
@@ -19,12 +21,16 @@ LONGEST = 32  # the most characters of a generated title, which heads a column
 def released_titles(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> dict[str, str]:
     """Distinct titles by letter. A variant, a tag, an experiment or a value of --group-by keeps its name."""
     short = _shortened_names([runs[0].plan for _, runs in sides])
-    names = []
+    names = {}
     for (side, runs), generated in zip(sides, _generated_titles(sides, differs), strict=True):
-        names.append(generated if is_id(side.name, runs[0]) else short.get(side.name, side.name))
+        if is_id(side.name, runs[0]):
+            names[side.letter] = generated
+        else:
+            names[side.letter] = short.get(side.name, side.name)
+    counts = Counter(names.values())
     titles = {}
-    for number, ((side, _), name) in enumerate(zip(sides, names, strict=True), 1):
-        titles[side.letter] = name if names.count(name) == 1 else f"{name} ({number})"
+    for number, (letter, name) in enumerate(names.items(), 1):
+        titles[letter] = name if counts[name] == 1 else f"{name} ({number})"
     return titles
 
 
@@ -33,23 +39,22 @@ def _generated_titles(sides: Sequence[ComparableSide], differs: Sequence[Differe
     for titles in _candidates([side for side, _ in sides], differs):
         if len(set(titles)) == len(titles) and max(map(len, titles)) <= LONGEST:
             return titles
-    return [_short_name(side) for side in sides]
+    return [_short_name(side, runs[0]) for side, runs in sides]
 
 
 def _shortened_names(plans: Sequence[Plan]) -> dict[str, str]:
     """A short form for each name that a side may have: that of a design, of a matrix point, or of one axis's value."""
     short = short_names(plans)
     for path in plans[0].matrix:  # the sides of `--group-by`
-        having = (plan for plan in plans if path in plan.matrix)
-        short |= short_names(
-            msgspec.structs.replace(plan, variant=None, matrix={path: plan.matrix[path]}) for plan in having
-        )
+        with_axis = [plan for plan in plans if path in plan.matrix]
+        with_only_that_axis = [replace(plan, variant=None, matrix={path: plan.matrix[path]}) for plan in with_axis]
+        short |= short_names(with_only_that_axis)
     return design_names(plans) | short
 
 
-def _short_name(ready: ComparableSide) -> str:
+def _short_name(side: Side, first_run: StoredRun) -> str:
     """The name as requested, except that a run's folder is shortened to its id."""
-    return ready.side.runs[0] if ready.runs[0].path.name in ready.side.name else ready.side.name
+    return first_run.origin.run if first_run.path.name in side.name else side.name
 
 
 def _candidates(sides: Sequence[Side], differs: Sequence[Difference]) -> Iterator[list[str]]:
@@ -64,6 +69,7 @@ def _candidates(sides: Sequence[Side], differs: Sequence[Difference]) -> Iterato
         if difference.kind != "environment" and difference.path not in NO_SETTINGS
     ]
     if len(settings) == 1:
-        yield [f"{last_word(settings[0])}={value_text(settings[0], value)}" for value in by_path[settings[0]]]
+        (path,) = settings
+        yield [f"{last_word(path)}={value_text(path, value)}" for value in by_path[path]]
     if not settings:
         yield [seeds_text(side.seeds) for side in sides]

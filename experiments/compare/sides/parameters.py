@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import chain
 from typing import Any, Literal
 
 import msgspec
@@ -17,7 +18,7 @@ from splitbrain.experiments.define.plan.setting_texts import LATENCY, latency_te
 from splitbrain.experiments.define.spec.client_pools import pool_shares
 from splitbrain.experiments.results.store import StoredRun
 
-DERIVED = "enough"
+DERIVED = "enough"  # stands for a number of clients that follows from the other settings
 NO_SETTINGS = ("seed", "variant", "experiment")  # paths that identify runs, but don't change the system
 
 Kind = Literal["parameter", "environment", "code"]
@@ -41,20 +42,23 @@ def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, .
 
 def _differences_of_kind(kind: Kind, sides: Mapping[str, Sequence[StoredRun]]) -> Iterator[Difference]:
     settings_by_side: dict[str, list[dict[str, Any]]] = {}
-    of_every_run: list[dict[str, Any]] = []
+    of_all_runs: list[dict[str, Any]] = []
     for letter, runs in sides.items():
         settings_by_side[letter] = [SETTINGS_BY_KIND[kind](run) for run in runs]
-        of_every_run += settings_by_side[letter]
-    parts_by_run = [set(map(_part_of, settings)) for settings in of_every_run]
-    common_parts = set.intersection(*parts_by_run)
-    for path in dict.fromkeys(path for settings in of_every_run for path in settings):
+        of_all_runs += settings_by_side[letter]
+    components_by_run = [set(map(_component_of, settings)) for settings in of_all_runs]
+    common_components = set.intersection(*components_by_run)
+
+    for path in dict.fromkeys(chain.from_iterable(of_all_runs)):
+        component = _component_of(path)
+        if component is not None and component not in common_components:
+            continue  # if runs have different systems or workloads, only the names of those are compared
         values = {}
         for letter, of_each_run in settings_by_side.items():
-            values[letter] = _value([settings.get(path) for settings in of_each_run])
-        if any(value != values["a"] for value in values.values()):
-            part = _part_of(path)
-            if part is None or part in common_parts:
-                yield Difference(path=path, kind=kind, values=values)
+            values[letter] = _value_of_side([settings.get(path) for settings in of_each_run])
+        first, *others = values.values()
+        if any(value != first for value in others):
+            yield Difference(path=path, kind=kind, values=values)
 
 
 def replaced_settings(before: Sequence[StoredRun], after: Sequence[StoredRun]) -> tuple[Difference, ...]:
@@ -62,17 +66,18 @@ def replaced_settings(before: Sequence[StoredRun], after: Sequence[StoredRun]) -
 
     So a setting that a sweep varies counts only if all its values are new.
     """
-    old, new = [_with_places(run) for run in before], [_with_places(run) for run in after]
+    old = [_parameters_with_regions(run) for run in before]
+    new = [_parameters_with_regions(run) for run in after]
     replaced = []
-    for path in dict.fromkeys(path for settings in (*old, *new) for path in settings):
+    for path in dict.fromkeys(chain(*old, *new)):
         old_values, new_values = _distinct_values(path, old), _distinct_values(path, new)
         if old_values and new_values and not any(value in old_values for value in new_values):
-            values = {"a": _value(old_values), "b": _value(new_values)}
+            values = {"a": _value_of_side(old_values), "b": _value_of_side(new_values)}
             replaced.append(Difference(path=path, kind="parameter", values=values))
     return _without_inherited(replaced, [run.plan for run in (*before, *after)])
 
 
-def _with_places(run: StoredRun) -> dict[str, Any]:
+def _parameters_with_regions(run: StoredRun) -> dict[str, Any]:
     """A run's parameters, with its latency as one text, and its regions in their order."""
     cluster = run.plan.cluster
     regions = ",".join(dict.fromkeys(cluster.regions))
@@ -81,17 +86,21 @@ def _with_places(run: StoredRun) -> dict[str, Any]:
 
 def _distinct_values(path: str, of_each_run: Sequence[Mapping[str, Any]]) -> list[Any]:
     """The values of a setting in the runs that have its system or workload."""
-    part = _part_of(path)
+    component = _component_of(path)
     values = []
     for settings in of_each_run:
-        has_part = part is None or path in settings or part in map(_part_of, settings)
-        if has_part and settings.get(path) not in values:
+        has_component = component is None or path in settings or component in map(_component_of, settings)
+        if has_component and settings.get(path) not in values:
             values.append(settings.get(path))
     return values
 
 
 def _without_inherited(differing: Sequence[Difference], plans: Sequence[Plan]) -> tuple[Difference, ...]:
-    """Leave out the settings that a difference in `like` explains: each run has a product's value, or the default."""
+    """Leave out the settings that a difference in `like` explains.
+
+    `like` names a product, which is a preset of settings. It explains a setting if each run either inherits that from
+    its product, or has the default.
+    """
     differing_paths = {difference.path for difference in differing}
     inherited_by_plan = [_inherited_through(differing_paths, plan) for plan in plans]
     explained: set[str] = set().union(*inherited_by_plan)
@@ -111,12 +120,14 @@ def _inherited_through(like_paths: set[str], plan: Plan) -> set[str]:
     return inherited
 
 
-def _part_of(path: str) -> str | None:
-    """The system or workload that a setting belongs to. If sides run different ones, only their names are compared."""
-    parts = path.split(".")
-    if parts[0] == "services":
-        return ".".join(parts[:3]) if len(parts) > 3 else None
-    return ".".join(parts[:2]) if parts[0] in ("system", "workload") and len(parts) > 2 else None
+def _component_of(path: str) -> str | None:
+    """The system or workload that a setting belongs to: `system.raft` for `system.raft.pre_vote`; None for others."""
+    words = path.split(".")
+    if words[0] == "services" and len(words) > 3:
+        return ".".join(words[:3])
+    if words[0] in ("system", "workload") and len(words) > 2:
+        return ".".join(words[:2])
+    return None
 
 
 def parameters(run: StoredRun) -> dict[str, Any]:
@@ -159,7 +170,7 @@ SETTINGS_BY_KIND: Mapping[Kind, Callable[[StoredRun], dict[str, Any]]] = {
 }
 
 
-def _value(values: Sequence[Any]) -> Any:
+def _value_of_side(values: Sequence[Any]) -> Any:
     """The value that all runs of a side share, or else the sorted list of their distinct values."""
     distinct: list[Any] = []
     for value in values:

@@ -10,7 +10,7 @@ from typing import Any
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.findings import direction_of_changes, findings_of
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, match
+from splitbrain.experiments.compare.sides.pairing import BASELINE, ComparableSide, Matched, match
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.builder import survival_of, table_of
@@ -25,7 +25,7 @@ def tables_of_sides(sides: Sequence[ComparableSide]) -> dict[str, Survival]:
         if not table:
             return {}
         tables[side.letter] = table
-    all_share_cells = all(_shared_cells(tables["a"], table) for table in tables.values())
+    all_share_cells = all(_shared_cells(tables[BASELINE], table) for table in tables.values())
     return tables if all_share_cells else {}
 
 
@@ -49,7 +49,7 @@ def tables_by_design(
     If each side is a single design, there is one such table, and its name is empty.
     """
     are_single = _are_single_designs(tables.values())
-    designs = ("",) if are_single else tables["a"].designs
+    designs = ("",) if are_single else tables[BASELINE].designs
     for design in designs:
         runs_by_letter = {}
         for letter, table in tables.items():
@@ -69,7 +69,7 @@ def cell_records(comparison: Comparison) -> Iterator[dict[str, Any]]:
         for cell in table.records():
             title = cell["design"] if has_column_for_each_side else side.title
             findings: list[Finding] = []
-            if title != comparison.title("a"):
+            if title != comparison.title(BASELINE):
                 run_ids = [run_id for place in cell["places"] for run_id in place["runs"]]
                 for run_id in run_ids:
                     findings += findings_by_run.get(run_id, ())
@@ -77,7 +77,7 @@ def cell_records(comparison: Comparison) -> Iterator[dict[str, Any]]:
 
 
 def _gains_and_losses_by_run(comparison: Comparison) -> dict[str, list[Finding]]:
-    """By the id of a run, the earned gains and losses of its side in each part that has the run."""
+    """By the id of a run, its side's gains and losses in each part that has the run, without the unearned gains."""
     findings_by_run: dict[str, list[Finding]] = {}
     for part in comparison.parts:
         for side in part.sides[1:]:
@@ -100,7 +100,7 @@ def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]
 
     points: dict[str, dict[str, Matched]] = {}
     for letter, table in tables.items():
-        for name, baseline_cell, side_cell in _shared_cells(tables["a"], table):
+        for name, baseline_cell, side_cell in _shared_cells(tables[BASELINE], table):
             baseline_worst, side_worst = baseline_cell.gravest, side_cell.gravest
             if not baseline_worst or not side_worst:
                 continue
@@ -115,9 +115,9 @@ def runs_in_shared_cells(tables: Mapping[str, Survival]) -> set[str]:
     """The ids of the runs in the cells that are compared."""
     run_ids: set[str] = set()
     for letter, table in tables.items():
-        if letter == "a":
+        if letter == BASELINE:
             continue
-        for _, baseline_cell, side_cell in _shared_cells(tables["a"], table):
+        for _, baseline_cell, side_cell in _shared_cells(tables[BASELINE], table):
             for place in (*baseline_cell.places, *side_cell.places):
                 run_ids.update(summary.run for _, summary in place.runs)
     return run_ids

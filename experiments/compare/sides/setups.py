@@ -1,4 +1,7 @@
-"""What a design is, apart from its seeds: its settings, faults and code, as texts by their dotted paths."""
+"""What a design is, apart from its seeds: its settings, faults and code, as texts by their dotted paths.
+
+A *design* is what runs have in common apart from their seed and scenario, and a *group* is the runs of one command.
+"""
 
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
@@ -29,7 +32,7 @@ class Setup(NamedTuple):
     group: str
     axes: Mapping[str, Any]  # its point in the matrix, as written
     settings: Mapping[str, str]
-    inherited: Collection[str]  # the settings that come from a product, through `like`
+    inherited: Collection[str]  # the settings that come from a preset, which `like` names
     details: Mapping[str, str]  # splitbrain's own version, and the steps of scenarios, which follow from the settings
 
 

@@ -19,8 +19,10 @@ from splitbrain.experiments.define.plan.scenarios import design_of, design_point
 from splitbrain.experiments.define.plan.seed_axis import OF_SEEDS
 from splitbrain.experiments.results.store import StoredRun
 
+_ONLY_DESIGN = "design"  # each side has one, and equal names make them partners when their settings are compared
 
-class _Side:
+
+class _CollectedSide:
     """The runs of one design, as they are collected."""
 
     def __init__(self, setup: Setup, first_run: StoredRun) -> None:
@@ -72,30 +74,30 @@ def split_runs(runs: Iterable[StoredRun]) -> list[Runs]:
     Runs that differ only in their seed are one side, and identical runs count once.
     """
     complete_runs = [run for run in runs if run.state == "complete"]
-    sides: list[_Side] = []
+    sides: list[_CollectedSide] = []
     for design_runs in _by_group_and_design(complete_runs):
         setup = setup_of_design(design_runs)
-        side = _side_accepting(sides, setup, design_runs)
+        side = _first_accepting(sides, setup, design_runs)
         if side is None:
-            side = _Side(setup, design_runs[0])
+            side = _CollectedSide(setup, design_runs[0])
             sides.append(side)
         side.add(setup, design_runs)
     if not sides:
         return []
     named = _named(sides)
-    order = name_designs([{"": side.setup} for side in sides]).order
+    order = name_designs([{_ONLY_DESIGN: side.setup} for side in sides]).order
     others = [named[index] for index in order if index != 0]
     return [named[0], *others]
 
 
-def _side_accepting(sides: Sequence[_Side], setup: Setup, runs: Sequence[StoredRun]) -> _Side | None:
+def _first_accepting(sides: Sequence[_CollectedSide], setup: Setup, runs: Sequence[StoredRun]) -> _CollectedSide | None:
     for side in sides:
         if side.accepts(setup, runs):
             return side
     return None
 
 
-def _named(sides: Sequence[_Side]) -> list[Runs]:
+def _named(sides: Sequence[_CollectedSide]) -> list[Runs]:
     """Each side under the variant and matrix point of its first run; under that run's group if two would be alike."""
     designs = [design_of(side.first_run.plan) for side in sides]
     named = []

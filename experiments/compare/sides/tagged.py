@@ -1,8 +1,9 @@
 """A tag as a side of a comparison. A tag collects runs for ever, but a baseline must be one version of the system."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Any, TypeAlias
 
 from splitbrain.experiments.compare.sides.pairing import NewestRuns, coordinates_of
 from splitbrain.experiments.compare.sides.parameters import parameters
@@ -12,6 +13,9 @@ from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.store.other_releases import release_of
 from splitbrain.experiments.results.store.user_code import kept_code
 from splitbrain.experiments.text.plurals import counted
+
+_Group: TypeAlias = list[StoredRun]
+"""The runs that one command made."""
 
 
 def has_tag(run: StoredRun, name: str) -> bool:
@@ -24,42 +28,45 @@ def newest(runs: Sequence[StoredRun], names: Iterable[str]) -> NewestRuns:
     Each experiment, fabric, variant and matrix point keeps its newest group. An older group can only add seeds to it,
     and only if its settings and its code are the same.
     """
-    reasons = {}
+    reasons: dict[Path, str] = {}
     for name in names:
         tagged = [run for run in runs if has_tag(run, name)]
         for groups in _groups_by_point(tagged):
-            for run, reason in _superseded(groups):
-                reasons[run.path] = reason
+            reasons |= _superseded(groups)
     counts = Counter(reasons.values())
-    left_out = (f"{counted(count, 'older run')} {reason}" for reason, count in counts.items())
-    return NewestRuns((run for run in runs if run.path not in reasons), left_out)
+    left_out = [f"{counted(count, 'older run')} {reason}" for reason, count in counts.items()]
+    return NewestRuns([run for run in runs if run.path not in reasons], left_out)
 
 
-def _groups_by_point(runs: Iterable[StoredRun]) -> list[list[list[StoredRun]]]:
+def _groups_by_point(runs: Iterable[StoredRun]) -> list[list[_Group]]:
     """For each point that several groups have, its runs by group, newest first."""
-    points: dict[object, dict[str, list[StoredRun]]] = {}
+    points: dict[object, dict[str, _Group]] = {}
     for run in sorted(runs, key=lambda run: -run.origin.created_ns):
         groups = points.setdefault(frozenset(coordinates_of(run).items()), {})
         groups.setdefault(run.origin.group, []).append(run)
     return [list(groups.values()) for groups in points.values() if len(groups) > 1]
 
 
-def _superseded(groups: Sequence[Sequence[StoredRun]]) -> Iterator[tuple[StoredRun, str]]:
-    """The runs to leave out of one point's groups, each with the reason."""
+def _superseded(groups: Sequence[_Group]) -> dict[Path, str]:
+    """The runs to leave out of one point's groups: by the folder of each, the reason."""
     newest_group, *older_groups = groups
     current = _setup(newest_group[0])
     kept_digests = _digests(newest_group)
+    reasons: dict[Path, str] = {}
     for group in older_groups:
         setup = _setup(group[0])
         digests = _digests(group)
-        if changed := [path for path in current | setup if current.get(path) != setup.get(path)]:
-            yield from ((run, f"from before a change of {some(changed)}") for run in group)
-        elif any(kept_digests.get(seed, digest) != digest for seed, digest in digests.items()):
+        changed_paths = [path for path in current | setup if current.get(path) != setup.get(path)]
+        repeated_seeds = digests.keys() & kept_digests.keys()
+        if changed_paths:
+            reasons |= {run.path: f"from before a change of {some(changed_paths)}" for run in group}
+        elif any(digests[seed] != kept_digests[seed] for seed in repeated_seeds):
             # Something changed that no setup shows, such as a rebuilt program.
-            yield from ((run, "from a group whose seeds now give other results") for run in group)
+            reasons |= {run.path: "from a group whose seeds now give other results" for run in group}
         else:
-            yield from ((run, "whose seed was run again") for run in group if run.plan.seed in kept_digests)
+            reasons |= {run.path: "whose seed was run again" for run in group if run.plan.seed in kept_digests}
             kept_digests |= digests
+    return reasons
 
 
 def _setup(run: StoredRun) -> dict[str, Any]:

@@ -8,7 +8,7 @@ sides that differ in nothing.
 """
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.sides.pairing import Runs, seeds_text
@@ -20,7 +20,7 @@ from splitbrain.experiments.compare.sides.settings import (
     differing_settings,
     first_setup,
 )
-from splitbrain.experiments.compare.sides.setups import setups_of
+from splitbrain.experiments.compare.sides.setups import Setup, setups_of
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
@@ -61,11 +61,19 @@ class Names(NamedTuple):
 def name_sides(sides: Sequence[Runs]) -> Names:
     """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
     designs = [setups_of(side.runs) for side in sides]
-    chosen = ["" if _is_reference(side) else side.name for side in sides]
-    tags = ["" if name else tag for name, tag in zip(chosen, _distinctive_tags(sides), strict=True)]
     has_labels = any(_labels(designs))
-    if not has_labels:
-        chosen = [name or tag for name, tag in zip(chosen, tags, strict=True)]
+    chosen = []  # for each side the name that the user gave it, or ""
+    tags = []  # for each side a tag that follows its title, or ""
+    for side, tag in zip(sides, _distinctive_tags(sides), strict=True):
+        if side.name and not _is_reference(side):
+            chosen.append(side.name)
+            tags.append("")
+        elif has_labels:
+            chosen.append("")
+            tags.append(tag)
+        else:
+            chosen.append(tag)
+            tags.append("")
 
     seeds = []
     references = []
@@ -170,25 +178,25 @@ def _short_reference(side: Runs) -> str:
 
 def _labels(sides: Sequence[Designs]) -> list[str]:
     """Each side's variant; and its experiment and fabric, unless the variants are enough."""
-    variants = _field_of_each(sides, "variant")
+    variants = _common_value_of_each(sides, lambda setup: setup.variant)
     labels = [""] * len(sides)
     if len(set(variants)) > 1:
         labels = _appended(labels, variants)
 
-    experiments = _field_of_each(sides, "experiment")
+    experiments = _common_value_of_each(sides, lambda setup: setup.experiment)
     are_variants_enough = all(labels) and len(set(labels)) == len(labels)
     if len(set(experiments)) > 1 and not are_variants_enough:
         labels = _appended(experiments, labels)
 
-    fabrics = _field_of_each(sides, "fabric")
+    fabrics = _common_value_of_each(sides, lambda setup: setup.fabric)
     return _appended(labels, _where_needed(labels, fabrics))
 
 
-def _field_of_each(sides: Sequence[Designs], field: str) -> list[str]:
-    """For each side, the value that all its designs have in a field of `Setup`; "" if they differ in it."""
+def _common_value_of_each(sides: Sequence[Designs], value_of: Callable[[Setup], str]) -> list[str]:
+    """For each side, the value that all its designs have; "" if they differ in it."""
     common_values = []
     for side in sides:
-        values = {getattr(setup, field) for setup in side.values()}
+        values = {value_of(setup) for setup in side.values()}
         common_values.append(values.pop() if len(values) == 1 else "")
     return common_values
 
