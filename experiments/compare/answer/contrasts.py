@@ -10,7 +10,7 @@ from functools import partial
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.metrics.anomalies import Stated, stated_by
+from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, item_harm_of
 from splitbrain.experiments.compare.users import measures
 from splitbrain.experiments.compare.words import versus
 from splitbrain.experiments.results.harms.cells import cause_words, words
@@ -67,8 +67,8 @@ def readers_of(finding: Finding) -> Sequence[Reader]:
             return [_throughputs, _outages, slow]
         case measures.STALE:
             return [partial(_cell_phrases, "stale")]
-    if finding.anomaly and finding.anomaly.stated:
-        return [partial(_item_counts, finding.anomaly.stated)]
+    if finding.anomaly and finding.anomaly.item_harm:
+        return [partial(_item_counts, finding.anomaly.item_harm)]
     return []
 
 
@@ -105,22 +105,22 @@ def _occurs_without_faults(slot: Slot, baseline: DesignCell, side: DesignCell) -
     return any(harm.slot == slot for harm in usual_harms)
 
 
-def _item_counts(stated: Stated, baseline: DesignCell, side: DesignCell) -> Contrast | None:
+def _item_counts(item_harm: ItemHarm, baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The number of lost or doubled items of one kind, if both sides know it: `loses at least 7 writes, not 0`."""
-    baseline_phrases = [phrase for phrase in baseline.topics if stated_by(phrase.harm) == stated]
-    side_phrases = [phrase for phrase in side.topics if stated_by(phrase.harm) == stated]
+    baseline_phrases = [phrase for phrase in baseline.topics if item_harm_of(phrase.harm) == item_harm]
+    side_phrases = [phrase for phrase in side.topics if item_harm_of(phrase.harm) == item_harm]
     if any(phrase.harm.is_unknown for phrase in (*baseline_phrases, *side_phrases)):
         return None
     baseline_count = sum(phrase.total for phrase in baseline_phrases)
     side_count = sum(phrase.total for phrase in side_phrases)
     baseline_text = _qualified(f"{baseline_count:,}", baseline, baseline_phrases)
     side_text = _qualified(f"{side_count:,}", side, side_phrases)
-    noun = f"concurrent {stated.item}" if stated.is_overwritten else stated.item
+    noun = f"concurrent {item_harm.item}" if item_harm.is_overwritten else item_harm.item
     side_items = _qualified(counted(side_count, noun), side, side_phrases)
-    clause = f"{ITEM_VERBS[stated.fate]} {side_items}, not {baseline_text}"
-    if stated.fate == "lost" and not side_count and any(map(hides_losses, side.runs)):
+    clause = f"{ITEM_VERBS[item_harm.fate]} {side_items}, not {baseline_text}"
+    if item_harm.fate == "lost" and not side_count and any(map(hides_losses, side.runs)):
         clause = f"shows no lost {noun}, against {baseline_text}"
-    return Contrast(clause, f"{stated.fate} {stated.item}s", baseline_text, side_text, baseline_count, side_count)
+    return Contrast(clause, f"{item_harm.fate} {item_harm.item}s", baseline_text, side_text, baseline_count, side_count)
 
 
 def _qualified(amount: str, cell: DesignCell, phrases: Sequence[TopicHarms]) -> str:

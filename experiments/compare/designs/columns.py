@@ -14,7 +14,7 @@ from splitbrain.experiments.compare.designs.best import CLEAR_FACTOR, with_best
 from splitbrain.experiments.compare.designs.rows import Case, DesignRow
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value, WorstSeed
 from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
-from splitbrain.experiments.compare.metrics.anomalies import Stated, anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.measure.metric_name import MetricName
@@ -235,7 +235,7 @@ def _calm_or_first_case(row: DesignRow) -> Case:
 
 def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """A column for each kind of loss or doubling, such as `writes lost`, and then for each other anomaly."""
-    losses: list[Stated] = []
+    losses: list[ItemHarm] = []
     for row in rows:
         for case in row.cases:
             losses += design_values.losses_in(case).keys()
@@ -243,7 +243,7 @@ def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
         title = f"{loss.item}s {loss.fate}"
         yield worst_case_column(title, title, rows, partial(design_values.loss_value, loss), metric=LOST)
     for anomaly in anomalies_in(runs_in(rows)):
-        if not anomaly.stated:
+        if not anomaly.item_harm:
             yield metric_column(anomaly.name, rows)
 
 

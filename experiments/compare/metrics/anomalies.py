@@ -19,8 +19,8 @@ from splitbrain.experiments.results.store.harms import Harm
 _ANOMALY_METRICS = [metric for metric in METRICS.values() if metric.is_anomaly]
 
 
-class Stated(NamedTuple):
-    """A loss or a doubling, as the cells of the table of harms tell them apart."""
+class ItemHarm(NamedTuple):
+    """What happened to which kind of item, such as lost writes or doubled messages."""
 
     kind: Literal["lost", "doubled"]
     item: str
@@ -36,14 +36,14 @@ class AnomalyKind(NamedTuple):
 
     name: str  # that of its metric, if it has one; overwritten writes have that of lost ones
     title: str  # `lost writes`
-    stated: Stated | None = None  # if cells have a phrase for it
+    item_harm: ItemHarm | None = None  # if a run's harms count it, and not only its metrics
 
 
-def stated_by(harm: Harm) -> Stated | None:
+def item_harm_of(harm: Harm) -> ItemHarm | None:
     """The kind of loss or doubling that a harm is; None for any other harm."""
     match harm.kind:
         case "lost" | "doubled":
-            return Stated(harm.kind, harm.item, harm.is_overwritten)
+            return ItemHarm(harm.kind, harm.item, harm.is_overwritten)
     return None
 
 
@@ -52,7 +52,7 @@ def anomaly_of_metric(name: str) -> AnomalyKind | None:
     metric = METRICS.get(name)
     if metric is None or not metric.is_anomaly:
         return None
-    return _kind_of_stated(Stated(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
+    return _anomaly_of_item_harm(ItemHarm(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
 
 
 def anomalies_in(runs: Iterable[StoredRun]) -> list[AnomalyKind]:
@@ -69,16 +69,16 @@ def counts_of(anomaly: AnomalyKind, matched: Matched) -> tuple[list[float | None
     all_looked_alike = len({_search_for_losses(run) for run in (*matched.a, *matched.b)}) == 1
 
     def count_in(run: StoredRun) -> float | None:
-        if run.summary is None or (anomaly.stated and not is_counted(anomaly.stated, Run(run.plan, run.summary))):
+        if run.summary is None or (anomaly.item_harm and not is_counted(anomaly.item_harm, Run(run.plan, run.summary))):
             return None
         return _count(anomaly, run.summary, all_looked_alike=all_looked_alike)
 
     return [count_in(run) for run in matched.a], [count_in(run) for run in matched.b]
 
 
-def is_counted(stated: Stated, run: Run) -> bool:
+def is_counted(item_harm: ItemHarm, run: Run) -> bool:
     """False if a run has no count of this loss, although its harms were measured."""
-    return stated != Stated("lost", "record") or counts_lost_records(run)
+    return item_harm != ItemHarm("lost", "record") or counts_lost_records(run)
 
 
 def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
@@ -89,15 +89,15 @@ def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
 
 def is_proven(anomaly: AnomalyKind, summary: Summary) -> bool:
     """Whether a run's count is that of its harms, and not that of a metric."""
-    if summary.impact is None or anomaly.stated is None:
+    if summary.impact is None or anomaly.item_harm is None:
         return False
-    return summary.impact.checks_losses or anomaly.stated.kind != "lost"
+    return summary.impact.checks_losses or anomaly.item_harm.kind != "lost"
 
 
-def _kind_of_stated(stated: Stated) -> AnomalyKind:
-    names = [metric.name for metric in _ANOMALY_METRICS if metric.harm == (stated.kind, stated.item)]
-    name = names[0] if len(names) == 1 else f"{stated.item}s_{stated.kind}"
-    return AnomalyKind(name, f"{stated.fate} {stated.item}s", stated)
+def _anomaly_of_item_harm(item_harm: ItemHarm) -> AnomalyKind:
+    names = [metric.name for metric in _ANOMALY_METRICS if metric.harm == (item_harm.kind, item_harm.item)]
+    name = names[0] if len(names) == 1 else f"{item_harm.item}s_{item_harm.kind}"
+    return AnomalyKind(name, f"{item_harm.fate} {item_harm.item}s", item_harm)
 
 
 def _anomalies_of(summary: Summary) -> Iterator[AnomalyKind]:
@@ -107,8 +107,8 @@ def _anomalies_of(summary: Summary) -> Iterator[AnomalyKind]:
             if anomaly and not is_proven(anomaly, summary):
                 yield anomaly
     for harm in _all_harms(summary):
-        if stated := stated_by(harm):
-            yield _kind_of_stated(stated)
+        if item_harm := item_harm_of(harm):
+            yield _anomaly_of_item_harm(item_harm)
 
 
 def _all_harms(summary: Summary) -> tuple[Harm, ...]:
@@ -122,9 +122,9 @@ def _search_for_losses(run: StoredRun) -> tuple[object, ...]:
 
 
 def _harms(anomaly: AnomalyKind, summary: Summary) -> list[Harm]:
-    if not anomaly.stated:
+    if not anomaly.item_harm:
         return []
-    return [harm for harm in _all_harms(summary) if stated_by(harm) == anomaly.stated]
+    return [harm for harm in _all_harms(summary) if item_harm_of(harm) == anomaly.item_harm]
 
 
 def _count(anomaly: AnomalyKind, summary: Summary, *, all_looked_alike: bool) -> float | None:
@@ -138,7 +138,7 @@ def _count(anomaly: AnomalyKind, summary: Summary, *, all_looked_alike: bool) ->
 
     names = [metric.name for metric in _ANOMALY_METRICS if anomaly_of_metric(metric.name) == anomaly]
     by_metrics = max((summary.metrics[name] for name in names if name in summary.metrics), default=None)
-    is_loss = anomaly.stated is not None and anomaly.stated.kind == "lost"
+    is_loss = anomaly.item_harm is not None and anomaly.item_harm.kind == "lost"
     if impact is None or not is_loss:
         return by_metrics
     if by_metrics and not impact.checks_losses:

@@ -157,7 +157,7 @@ def _kind_of(gain: Finding, *, has_failures: bool) -> HarmKind | None:
     if gain.measure is FAILOVER:
         return "outage"
     if gain.measure is None:
-        return gain.anomaly.stated.kind if gain.anomaly and gain.anomaly.stated else None
+        return gain.anomaly.item_harm.kind if gain.anomaly and gain.anomaly.item_harm else None
     if gain.measure in (DOWNTIME, SERVED, FINAL_OUTAGE):  # these count late answers too
         return "failed" if has_failures else "slow"
     if gain.measure in OUTCOMES:
