@@ -85,8 +85,9 @@ class ClusterView:
         self.node, kind = node, type(event).__name__
         self.event_counts[kind] = self.event_counts.get(kind, 0) + 1
         self.last[kind] = event
-        for group in self.groups.values() if isinstance(event, NodeStarted | NodeStopped) else ():
-            self._observe_in(group, node, event, time_ns)
+        if isinstance(event, NodeStarted | NodeStopped):
+            for group in self.groups.values():
+                self._observe_in(group, node, event, time_ns)
         match event:
             case RoleChanged():
                 self._role(node, event)

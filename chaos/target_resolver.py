@@ -80,8 +80,9 @@ class TargetResolver(msgspec.Struct, frozen=True):
             selected[index].update(hit)
             if self.draws_apart and not word.startswith(NOT):  # else `random` beside `not leader` would be the leader
                 aim = msgspec.structs.replace(aim, taken=aim.taken.union(hit))
-        for nodes in selected if self.takes_down else ():
-            _check_limit(nodes, self)
+        if self.takes_down:
+            for nodes in selected:
+                _check_limit(nodes, self)
         return [tuple(sorted(nodes)) for nodes in selected]
 
     def may_fall(self, nodes: tuple[NodeId, ...], /) -> bool:

@@ -46,9 +46,10 @@ class CheckingNode:
 
     def append(self, log: str, items: Sequence[Any]) -> None:
         items = [_unshared(item) for item in items]
-        for item in items if log in self._logs else ():
-            if part := changing_part(item):
-                raise TypeError(f'an item of logs["{log}"] holds {part}')
+        if log in self._logs:
+            for item in items:
+                if part := changing_part(item):
+                    raise TypeError(f'an item of logs["{log}"] holds {part}')
         self._node.append(log, items)
 
     def save(self, **facts: Any) -> None:

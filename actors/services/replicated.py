@@ -177,7 +177,9 @@ class LeadersNode(InnerNode):
 
     def append(self, log: str, items: Sequence[Any]) -> None:
         """Append each item as a Raft entry, whose command is identified by this leader's id and the entry's index."""
-        for item in () if self.over else items:
+        if self.over:
+            return
+        for item in items:
             record = msgspec.json.encode(item).decode()
             command = Command(self.id, self.raft.log.last_index + 1, log, "", record)
             self.raft.add(Entry(self.raft.term, command))

@@ -113,8 +113,9 @@ class GuardedNode(CheckingNode):
         self._disk.append(log, items)
 
     def save(self, **facts: Any) -> None:
-        for name, value in facts.items() if self._encodes_saves else ():
-            check_encodable(value, name)
+        if self._encodes_saves:
+            for name, value in facts.items():
+                check_encodable(value, name)
         self._disk.save(**facts)
 
     def snapshot(self, state: Any, *, log: str, drop: int) -> None:

@@ -27,8 +27,9 @@ def _outer_folder_of(thread: int) -> str:
     namespace = os.readlink("/proc/self/ns/pid")
     for process in filter(str.isdigit, os.listdir("/proc")):
         with suppress(OSError):
-            is_ours = os.readlink(f"/proc/{process}/ns/pid") == namespace
-            for task in os.listdir(f"/proc/{process}/task") if is_ours else ():
+            if os.readlink(f"/proc/{process}/ns/pid") != namespace:
+                continue
+            for task in os.listdir(f"/proc/{process}/task"):
                 with suppress(OSError):
                     if status_field(f"/proc/{task}", "NSpid") == str(thread):
                         return f"/proc/{task}"

@@ -76,8 +76,10 @@ def matches_name(name: str, glob: str) -> bool:
 
 
 def _read(file: Path) -> list[Pattern]:
+    if not os.path.isfile(file):
+        return []
     patterns = []
-    for data in file.read_bytes().removeprefix(codecs.BOM_UTF8).splitlines() if os.path.isfile(file) else ():
+    for data in file.read_bytes().removeprefix(codecs.BOM_UTF8).splitlines():
         line = re.sub(r"(?<!\\) +$", "", os.fsdecode(data))
         if line and not line.startswith("#"):
             with suppress(ValueError, re.error):  # git skips a malformed line too

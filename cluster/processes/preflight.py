@@ -46,9 +46,10 @@ def problems(
         yield f"real servers need Linux namespaces, and this is {sys.platform}; run splitbrain in a Linux VM"
         return
     path = search_path(kind, settings)
-    for program in kind.programs(settings) if with_programs else ():
-        if (problem := why_unusable(program, path)) is not None:
-            yield problem
+    if with_programs:
+        for program in kind.programs(settings):
+            if (problem := why_unusable(program, path)) is not None:
+                yield problem
     if with_programs and isinstance(settings, ServerSettings):
         yield from _unbuilt_go_programs(settings)
     if with_programs and has_image(settings):

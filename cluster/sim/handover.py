@@ -73,10 +73,12 @@ def _under_way(loop: SimLoop, entries: list[Due]) -> Iterator[UnderWay]:
     for _, _, kind, target, source, message in entries:
         if kind == DELIVER and not isinstance(message, ConnectionRefused):  # a duplicate of it would mislead its caller
             yield UnderWay(source, target, message, now_ns)
-    for source, target, message in loop.tcp.held() if loop.tcp is not None else ():
-        yield UnderWay(source, target, message, now_ns)
-    for _, source, target, message in loop.machine.unsent() if loop.machine is not None else ():
-        yield UnderWay(source, target, message, now_ns)
+    if loop.tcp is not None:
+        for source, target, message in loop.tcp.held():
+            yield UnderWay(source, target, message, now_ns)
+    if loop.machine is not None:
+        for _, source, target, message in loop.machine.unsent():
+            yield UnderWay(source, target, message, now_ns)
 
 
 def _release(loop: SimLoop, node: DrivenNode) -> None:

@@ -275,14 +275,17 @@ class Order:
                 loop.now_ns += step.time_ns
 
     def _start(self, node: NodeId) -> None:
-        for sent in self.pending() if self._loop.tcp is not None else ():
-            if sent.delivery.node == node:
-                self._lose(sent)
+        if self._loop.tcp is not None:
+            for sent in self.pending():
+                if sent.delivery.node == node:
+                    self._lose(sent)
         self._loop.start(node)
 
     def _cut(self, links: set[tuple[NodeId, NodeId]]) -> None:
         self.cuts |= links
-        for sent in self._pending_on(links) if self._loop.tcp is None else ():
+        if self._loop.tcp is not None:
+            return
+        for sent in self._pending_on(links):
             self._lose(sent)
 
     def _lose(self, sent: Sent) -> None:

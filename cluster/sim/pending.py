@@ -74,10 +74,12 @@ def pending_of(loop: SimLoop) -> list[Pending]:
                 waiting.append(entry)
             else:
                 timed.append((entry.time_ns, True, entry))
-    for _, source, target, message in loop.machine.unsent() if loop.machine is not None else ():
-        waiting.append(_message(loop, None, target, source, message))
-    for source, target, message in loop.tcp.held() if loop.tcp is not None else ():
-        waiting.append(_message(loop, None, target, source, message))
+    if loop.machine is not None:
+        for _, source, target, message in loop.machine.unsent():
+            waiting.append(_message(loop, None, target, source, message))
+    if loop.tcp is not None:
+        for source, target, message in loop.tcp.held():
+            waiting.append(_message(loop, None, target, source, message))
     if loop.order is not None:
         for sent in loop.order.pending():
             waiting.append(_message(loop, None, sent.delivery.node, sent.delivery.sender, sent.message))

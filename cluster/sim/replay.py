@@ -125,13 +125,14 @@ def plain_value(node: DrivenNode | None, attribute: str) -> Any:
     Raises: UnknownAttribute.
     """
     value: Any = None if node is None else node.actor
-    for name in attribute.split(".") if node is not None else ():
-        if isinstance(value, dict):
-            value = value.get(name, value.get(int(name)) if name.isdigit() else None)
-        elif not hasattr(value, name):
-            raise UnknownAttribute(name)
-        else:
-            value = getattr(value, name)
+    if node is not None:
+        for name in attribute.split("."):
+            if isinstance(value, dict):
+                value = value.get(name, value.get(int(name)) if name.isdigit() else None)
+            elif not hasattr(value, name):
+                raise UnknownAttribute(name)
+            else:
+                value = getattr(value, name)
     if node is not None and isinstance(node.actor, Service):
         return shown(value)
     try:
@@ -244,17 +245,19 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
         f"{due_ns / 1e6:.3f} ms from {named(sender, NodeId, name)}: {_message_text(message, name)}"
         for due_ns, _, _, _, sender, message in coming
     ]
-    in_flight += [
-        f"held by TCP from {name(source)}: {_message_text(message, name)}"
-        for source, target, message in (loop.tcp.held() if loop.tcp is not None else ())
-        if target == node_id
-    ]
-    in_flight += [
-        f"held by the order from {name(sent.delivery.sender)} (nth: {sent.delivery.nth}): "
-        + _message_text(sent.message, name)
-        for sent in (loop.order.pending() if isinstance(loop, ReplayLoop) and loop.order is not None else ())
-        if sent.delivery.node == node_id
-    ]
+    if loop.tcp is not None:
+        in_flight += [
+            f"held by TCP from {name(source)}: {_message_text(message, name)}"
+            for source, target, message in loop.tcp.held()
+            if target == node_id
+        ]
+    if isinstance(loop, ReplayLoop) and loop.order is not None:
+        in_flight += [
+            f"held by the order from {name(sent.delivery.sender)} (nth: {sent.delivery.nth}): "
+            + _message_text(sent.message, name)
+            for sent in loop.order.pending()
+            if sent.delivery.node == node_id
+        ]
     node = loop.nodes.get(node_id)
     if node is None:
         disk = on_disk(loop.disk_left(node_id), unsynced=0)

@@ -207,7 +207,9 @@ class Simulator:
         """`release` for the garbage collector, which may call it in the middle of another run."""
         self.loop.programs.end()
         was_released, self._is_released = self._is_released, True
-        for node in () if was_released else self.loop.nodes.values():
+        if was_released:
+            return
+        for node in self.loop.nodes.values():
             if hasattr(node, "actor"):  # else its constructor has failed
                 node.end()
 

@@ -195,7 +195,9 @@ def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict,
             out.print()
             out.print(", ".join(locations), soft_wrap=True)
     counts = verdict.evidence.get("counts", {})  # the evidence lists only the first cases
-    for name, cases in anomalies.items() if isinstance(anomalies, dict) else ():
+    if not isinstance(anomalies, dict):
+        return
+    for name, cases in anomalies.items():
         out.print(f"  {name}: {counts.get(name) or len(cases):,}", soft_wrap=True)
 
 

@@ -39,15 +39,15 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
     removed, errors = [], []
     if yes:
         prepare_removal(store, [candidate.path for candidate in candidates])
-    for candidate in candidates if yes else ():
-        try:
-            if candidate.cached:
-                remove_files(candidate.cached)
-            else:
-                remove(candidate.path)
-            removed.append(candidate)
-        except StoreError as error:  # another process has begun to use it, or its files are another user's
-            errors.append(str(error))
+        for candidate in candidates:
+            try:
+                if candidate.cached:
+                    remove_files(candidate.cached)
+                else:
+                    remove(candidate.path)
+                removed.append(candidate)
+            except StoreError as error:  # another process has begun to use it, or its files are another user's
+                errors.append(str(error))
 
     def view(out: Console) -> None:
         table = plain_table("what", "why", "size", right=2)

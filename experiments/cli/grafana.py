@@ -136,8 +136,9 @@ def _contents(
         omissions.warn(f"a live push sends no samples: {remedy}")
     runs = [sampled(run, omissions, group=stored, is_sent=bool(receiver) and not is_live) for run in stored]
     sent = send_runs(receiver, [run.series for run in runs]) if receiver and not is_live else None
-    for warning in sent.warnings if sent else ():
-        omissions.warn(warning)
+    if sent:
+        for warning in sent.warnings:
+            omissions.warn(warning)
     return [
         Content(
             [plan for plan in plans if plan.experiment == experiment],

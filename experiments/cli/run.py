@@ -112,22 +112,25 @@ def run(
     splitbrain run leader-election --junit results.xml
     """
     request = request_with_kept_code(file, store, Changes(**changes))
-    for plan in request.plans if twice else ():
-        require(plan, "repeat", "--twice", "leave it out")
+    if twice:
+        for plan in request.plans:
+            require(plan, "repeat", "--twice", "leave it out")
     if twice and any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in request.plans):
         raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
     if twice and (reason := next(filter(None, map(why_not_repeatable, request.plans)), None)):
         raise BadRequest(f"--twice compares runs bit for bit, but {reason}; leave it out")
     _require_real_time(request.plans, metrics_port, remote_write)
     interrupt_on_signals()
-    for warning in () if quiet else request.warnings:
-        print_to_stderr(f"{text(warning)} (warning)")
+    if not quiet:
+        for warning in request.warnings:
+            print_to_stderr(f"{text(warning)} (warning)")
     if changes["fabric"] and not quiet and any(plan.fabric != changes["fabric"] for plan in request.plans):
         warn(f"--fabric {changes['fabric']} does not apply here; real servers run on Ray without `clock: virtual`")
     check_machine(request.plans, address)  # a refusal must leave no store behind
     with begin_group(request, Changes(**changes), store, may_continue=not twice) as (group, request, before, notes):
-        for note in () if quiet else filter(None, (table_estimate(request.plans), *notes)):
-            print_to_stderr(note)
+        if not quiet:
+            for note in filter(None, (table_estimate(request.plans), *notes)):
+                print_to_stderr(note)
         finished = run_all(
             request,
             store,

@@ -77,8 +77,9 @@ def validate(
             out.print(estimate, soft_wrap=True)
         if untested and not show_plan:
             out.print(f"{untested_line(untested)} (--plan says why)", soft_wrap=True)
-        for plan in _different(plans)[:PLANS_SHOWN] if show_plan else ():
-            print_plan(out, plan, file, options)
+        if show_plan:
+            for plan in _different(plans)[:PLANS_SHOWN]:
+                print_plan(out, plan, file, options)
 
     document: dict[str, Any] = {
         "valid": True,

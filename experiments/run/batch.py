@@ -203,8 +203,9 @@ def _on_ray(batch: Batch, schedule: Callable[..., Iterator[Ended]]) -> Iterator[
 
 def _one_by_one(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
     with contextlib.ExitStack() as sessions:
-        for fabric in dict.fromkeys(plan.fabric for plan in batch.plans) if len(batch.plans) > 1 else ():
-            sessions.enter_context(fabric_session(fabric, batch.address))
+        if len(batch.plans) > 1:
+            for fabric in dict.fromkeys(plan.fabric for plan in batch.plans):
+                sessions.enter_context(fabric_session(fabric, batch.address))
         for index, (plan, queued_ns) in enumerate(batch.dated_plans()):
             watch_this = watch if watch is unwatched else partial(watch, index)
             yield index, _outcome(batch, partial(_run_one, batch, plan, watch_this, queued_ns))

@@ -53,7 +53,9 @@ def once_each(batch: "Batch", run: Callable[[Mapping[int, int]], Iterator["Ended
             ):
                 to_run[index] = left.pop(index)
                 begun.add(key)
-        for index, ended in run(to_run) if to_run else ():
+        if not to_run:
+            continue
+        for index, ended in run(to_run):
             if index in keys and isinstance(ended, Finished):
                 known.add(keys[index], ended.path)
             yield index, ended

@@ -48,13 +48,14 @@ class Repetition(NamedTuple):
 def repeated(plan: Plan, shared: Sequence[SharedState], *, with_digest: bool = True) -> Repetition | None:
     """The run of a plan with this state private; None if it needs none. Only checks judge it, and no expectation."""
     names, repetition = private_names(plan, shared), None
-    for _ in range(MOST_REPETITIONS if names else 0):
-        with unnoticed():
-            trial = try_plan(with_private(_only_checked(plan), names), with_digest=with_digest)
-        repetition = Repetition(with_private(plan, names), trial)
-        names, before = tuple(dict.fromkeys((*names, *private_names(plan, trial.shared)))), names
-        if names == before:
-            break
+    if names:
+        for _ in range(MOST_REPETITIONS):
+            with unnoticed():
+                trial = try_plan(with_private(_only_checked(plan), names), with_digest=with_digest)
+            repetition = Repetition(with_private(plan, names), trial)
+            names, before = tuple(dict.fromkeys((*names, *private_names(plan, trial.shared)))), names
+            if names == before:
+                break
     if repetition is not None and repetition.trial.violated:
         return repetition
     return _failing_with_all_private(plan, shared, names, with_digest=with_digest) or repetition
@@ -110,7 +111,9 @@ def names_in_checks(plan: Plan) -> Iterator[str]:
     """The globals and attributes that the user's own checks and invariants refer to."""
     for place in plan.own_checks.values():
         yield from names_used_by(getattr(load_module(place, "function"), place.rpartition(":")[2], None))
-    for kind in {server.kind for server in servers_of(plan)} if checks_invariants(plan) else ():
+    if not checks_invariants(plan):
+        return
+    for kind in {server.kind for server in servers_of(plan)}:
         for method in INVARIANTS:
             yield from names_used_by(getattr(kind, method), kind)
 

@@ -205,10 +205,12 @@ class WatchedDirector(Director):
 
     def _links(self) -> dict[tuple[str, str], LinkState]:
         """The directed links between servers that a rule affects, each with the state of its worst rule."""
+        if self._control is None:
+            return {}
         shown = set(self._topology.servers[:LINKS_SHOWN])
         states: dict[tuple[str, str], LinkState] = {}
         order = ("cut", "lossy", "slow", "troubled")
-        for rule in self._control.rules() if self._control is not None else ():
+        for rule in self._control.rules():
             state, name = link_state(rule), self._topology.name
             for source in shown.intersection(rule.sources):
                 for target in shown.intersection(rule.targets) - {source}:

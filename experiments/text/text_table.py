@@ -24,7 +24,9 @@ class TextTable(Table):
             right: index of the first numeric column; it and all later ones are right-aligned.
         """
         super().__init__(*columns, box=None, pad_edge=False)
-        for column in self.columns[right:] if right is not None else ():
+        if right is None:
+            return
+        for column in self.columns[right:]:
             column.justify, column.no_wrap = "right", True
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:

@@ -97,8 +97,9 @@ class VegasLimit(Cure):
         if probe.limit > ALONE and not probe.confirms(self.latencies[probe.function].base.ns):
             self.probe = Probe(ALONE, now_ns, probe.before_ns, probe.is_joint)
             return
-        for function in probe.took_ns if self.failing < FAILING else ():
-            probe.correct(function, self.latencies[function])
+        if self.failing < FAILING:
+            for function in probe.took_ns:
+                probe.correct(function, self.latencies[function])
         earliest_ns = now_ns + int(FEW * self.usual.ns)
         self.next_probe_ns = earliest_ns - earliest_ns % PROBE_EVERY_NS + PROBE_EVERY_NS
         self.probe, self.probed_limit = None, self.limit

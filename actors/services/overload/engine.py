@@ -82,12 +82,13 @@ class ProtectedEngine(ServiceEngine):
             timeout_ns = cure.time_left_ns(service, self.flows.request, timeout_ns, self.node.monotonic_ns())
             if timeout_ns <= 0:
                 return self.refusal(cure.refusal)
-        for cure in self.cures if to is None else ():
-            if (hedge_ns := cure.hedge_ns(service, function)) is not None:
-                request = function, key, value
-                send = partial(super().call, service, *request, timeout_ns=timeout_ns)
-                until_ns = self.node.monotonic_ns() + timeout_ns
-                return self.hedge(service, hedge_ns, send, partial(self.call_until, until_ns, service, *request))
+        if to is None:
+            for cure in self.cures:
+                if (hedge_ns := cure.hedge_ns(service, function)) is not None:
+                    request = function, key, value
+                    send = partial(super().call, service, *request, timeout_ns=timeout_ns)
+                    until_ns = self.node.monotonic_ns() + timeout_ns
+                    return self.hedge(service, hedge_ns, send, partial(self.call_until, until_ns, service, *request))
         return super().call(service, function, key, value, to=to, timeout_ns=timeout_ns)
 
     def call_until(self, until_ns: int, service: str, function: str, key: str, value: Any, *, to: NodeId) -> Promise:

@@ -165,7 +165,9 @@ class Replica(Service):
     def push_now(self) -> None:
         """Send the others the changes made since the last push."""
         changes, self.unsent = tuple(self.unsent), []
-        for other in self.others if changes else ():
+        if not changes:
+            return
+        for other in self.others:
             self.send_news(other, changes)
 
     async def confirmed(self) -> None:

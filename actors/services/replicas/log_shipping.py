@@ -313,7 +313,9 @@ class LogShipping(Service):
         """Periodically resend what a standby has not acknowledged: a message was lost, or the standby was down."""
         while True:
             await self.sleep(self.settings.resend_ns)
-            for standby in self.leading.standbys.values() if self.leading is not None else ():
+            if self.leading is None:
+                continue
+            for standby in self.leading.standbys.values():
                 progress = standby.saved, standby.knows
                 if progress == standby.seen != (self.log.end, self.confirmed):
                     standby.ship_again()

@@ -96,8 +96,9 @@ class Fleet:
     def start_spares(self, crashes: Sequence[Crashes]) -> None:
         """Start a spare for each host that these crashes may kill, on its machine and as far as memory allows."""
         machines: dict[str, list[HostSlot]] = {}
-        for slot in self.slots.values() if self._stops_nodes else ():
-            machines.setdefault(self._disk_of(slot), []).append(slot)
+        if self._stops_nodes:
+            for slot in self.slots.values():
+                machines.setdefault(self._disk_of(slot), []).append(slot)
         spares = []
         for ray_node, slots in machines.items():
             demand = demand_of(crashes, [slot.place.nodes for slot in slots])
@@ -188,7 +189,9 @@ class Fleet:
             self.slots[name].lane.submit(self._guarded, act, self.slots[name], tuple(host_nodes))
             for name, host_nodes in by_host.items()
         ]
-        for name, future in zip(by_host, futures, strict=True) if wait else ():
+        if not wait:
+            return
+        for name, future in zip(by_host, futures, strict=True):
             if not self._wait_for(self.slots[name], future, self.patience_s):
                 late = f"host {name} did not answer a call within {self.patience_s:.0f} s"
                 raise FabricError(f"{late}: this machine is too busy, or too small for so many nodes")

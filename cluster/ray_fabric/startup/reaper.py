@@ -92,11 +92,12 @@ def main() -> None:
         remaining = [pid for pid in processes_of(mark, folder) if pid != driver]
         if not remaining and (is_clean_exit or age_s > GRACE_S):
             break  # after a kill, wait GRACE_S: a process just started may appear late
-        for pid in remaining if age_s > GRACE_S else ():
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                continue
+        if age_s > GRACE_S:
+            for pid in remaining:
+                try:
+                    os.kill(pid, signal.SIGKILL)
+                except ProcessLookupError:
+                    continue
         time.sleep(POLL_EVERY_S)
     shutil.rmtree(folder, ignore_errors=True)
 

@@ -307,12 +307,14 @@ def _view(out: Console, outcome: HuntResult, tell: Tell) -> None:
         out.print(untested_line(outcome.untested), soft_wrap=True)
     for note in outcome.notes:
         out.print(f"note: {note}", soft_wrap=True)
-    for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found
-        out.print(f"never seen: {line}", soft_wrap=True)
-    for line in () if outcome.found else _tried_lines(outcome.orders):
-        out.print(line, soft_wrap=True)
-    for line in _reached_lines(outcome.reached) if outcome.reached else ():
-        out.print(line, soft_wrap=True)
+    if not outcome.found:  # these lines are of no interest once something was found
+        for line in outcome.never_seen:
+            out.print(f"never seen: {line}", soft_wrap=True)
+        for line in _tried_lines(outcome.orders):
+            out.print(line, soft_wrap=True)
+    if outcome.reached:
+        for line in _reached_lines(outcome.reached):
+            out.print(line, soft_wrap=True)
 
 
 def _first_seeds(seeds: list[int]) -> str:

@@ -84,7 +84,9 @@ def _imported(path: Path, text: str, folders: list[Path]) -> Iterator[Path]:
 def _files_of(name: str, folders: list[Path]) -> list[Path]:
     """The files of a dotted name and of its packages, in the first folder that has any."""
     parts = name.strip(".").split(".")
-    for folder in folders if parts[0] != "splitbrain" else ():
+    if parts[0] == "splitbrain":
+        return []
+    for folder in folders:
         stems = [folder.joinpath(*parts[: index + 1]) for index in range(len(parts))]
         files = [file for stem in stems for file in (stem.with_suffix(".py"), stem / "__init__.py")]
         if existing := list(filter(os.path.isfile, files)):

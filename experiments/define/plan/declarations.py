@@ -80,8 +80,9 @@ class Declarations:
         is_client = issubclass(kind, Client)
         yield f"class {_identifier(kind)}({self.name_of(Client if is_client else Actor)}):"
         yield f"    events = {self._value(tuple(kind.events))}"
-        for name in () if is_client else ("settings_type", "client_type", "calls_model"):
-            yield f"    {name} = {self._value(getattr(kind, name))}"
+        if not is_client:
+            for name in ("settings_type", "client_type", "calls_model"):
+                yield f"    {name} = {self._value(getattr(kind, name))}"
         yield f"    only_coordinates = {bool(kind.only_coordinates)}"
         if not kind.is_repeatable:
             yield "    is_repeatable = False"

@@ -46,8 +46,9 @@ def _declared(kind: type[Fault], names: Sequence[str]) -> dict[str, Any]:
 def with_traits(faults: Sequence[FaultRecord], plan: Plan) -> list[FaultRecord]:
     """The records of a plan's faults, each with what its class declares."""
     by_name: dict[str, FaultTraits] = {}
-    for name, traits in _named_traits(plan) if faults else ():
-        by_name[name] = traits if by_name.get(name, traits) == traits else UNKNOWN  # two classes of one name
+    if faults:
+        for name, traits in _named_traits(plan):
+            by_name[name] = traits if by_name.get(name, traits) == traits else UNKNOWN  # two classes of one name
     return [msgspec.structs.replace(fault, declared=by_name.get(fault.fault)) for fault in faults]
 
 

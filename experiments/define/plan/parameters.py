@@ -180,8 +180,9 @@ def _cluster(cluster: ClusterSettings) -> Iterator[tuple[str, Any]]:
     """The cluster's parameters. Nodes are given as a count, and by region if there are several."""
     yield "cluster.nodes", len(cluster.regions)
     regions = list(dict.fromkeys(cluster.regions))
-    for region in regions if len(regions) > 1 else ():
-        yield f"cluster.regions.{region}", cluster.regions.count(region)
+    if len(regions) > 1:
+        for region in regions:
+            yield f"cluster.regions.{region}", cluster.regions.count(region)
     for name in cluster.__struct_fields__:
         value = getattr(cluster, name)
         if name in BANDWIDTHS:

@@ -147,10 +147,11 @@ class Module:
 
     def _from(self, statement: Any, name: str) -> Any:
         module = statement.module or ""
-        for depth in (statement.level, statement.level - 1) if statement.level else ():  # in a module, or a package
-            module = ".".join(filter(None, (self._name.rsplit(".", depth)[0], statement.module)))
-            if self._program.module(module) is not None:
-                break
+        if statement.level:
+            for depth in (statement.level, statement.level - 1):  # in a module, or a package
+                module = ".".join(filter(None, (self._name.rsplit(".", depth)[0], statement.module)))
+                if self._program.module(module) is not None:
+                    break
         return self._program.imported(module, name)
 
 

@@ -63,7 +63,8 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     fabric, left_out = fabric_for(file, fabric), checks_left_out(file)
     checks = {name: options for name, options in checks_of(file).items() if name not in left_out}
     checks = {name: {} for name in kind_in(file).implicit_checks} | checks
-    checks |= {name: {} for name in (point.scenario.may_fail if point.scenario else ()) if name not in checks}
+    if point.scenario:
+        checks |= {name: {} for name in point.scenario.may_fail if name not in checks}
     workloads = [_with_http_routing(workload, point) for workload in workloads_of(file)]
     lines = [text for text in file.expect if point.scenario or _is_of_own_schedule(text)]
     plan = Plan(

@@ -45,8 +45,10 @@ def fit(step: Any, systems: Iterable[ChosenSystem], *, beyond: bool = False) -> 
         beyond: leave out only faults that a system does not support at all.
     """
     names = chosen(step, FAULTS)
+    if not names:
+        return Fitted(step, ())
     clipped: list[str] = []
-    for system in systems if names else ():
+    for system in systems:
         fitted = _fit(step, names[0], system.tolerance(beyond=beyond))
         if fitted.step is None:
             return fitted

@@ -71,7 +71,9 @@ def short_election_timeouts(file: ExperimentFile) -> Iterator[Finding]:
         return f"write election_timeout: {enough_s}s..{2 * enough_s}s"
 
     for system, regions in zip(systems_of(file).values(), placed_in_regions(file).values(), strict=True):
-        for path, settings in settings_within(system.path, system.settings) if len(set(regions)) > 1 else ():
+        if len(set(regions)) <= 1:
+            continue
+        for path, settings in settings_within(system.path, system.settings):
             timeout_ns = getattr(settings, "election_timeout_ns", None)
             if system.name in SYSTEMS and isinstance(timeout_ns, tuple):
                 voters = regions[: getattr(settings, "voters", None)]
@@ -100,11 +102,14 @@ def _namings(file: ExperimentFile) -> Iterator[Naming]:
     before = 0
     for service, system in systems_of(file).items():
         regions = placed_in_regions(file)[service]  # empty if the placement is invalid, which is reported elsewhere
-        for path, settings in settings_within(system.path, system.settings) if regions else ():
-            for key in KEYS if isinstance(settings, RaftSettings) or system.name in SYSTEMS else ():
-                if (value := getattr(settings, key, None)) is not None:
-                    names = (value,) if isinstance(value, str) else value
-                    yield Naming((*path, key), settings, names, service, regions, before)
+        if regions:
+            for path, settings in settings_within(system.path, system.settings):
+                if not (isinstance(settings, RaftSettings) or system.name in SYSTEMS):
+                    continue
+                for key in KEYS:
+                    if (value := getattr(settings, key, None)) is not None:
+                        names = (value,) if isinstance(value, str) else value
+                        yield Naming((*path, key), settings, names, service, regions, before)
         before += len(regions)
 
 

@@ -247,7 +247,9 @@ def _valid_points(
 
 def _lacking_scenarios(tree: Tree, file: ExperimentFile) -> Iterator[Problem]:
     """Errors for expectations that name a scenario in a file without that key."""
-    for number, text in enumerate(() if overrides.SCENARIOS in tree.keys else file.expect):
+    if overrides.SCENARIOS in tree.keys:
+        return
+    for number, text in enumerate(file.expect):
         if set(expect.parse(text).scenarios) - {OWN}:
             yield tree.problem(("expect", number), "`under` names a scenario, and the file has none; add scenarios")
 

@@ -78,7 +78,9 @@ def _reads_at_leader(files: dict[int, ExperimentFile]) -> Found:
     for index, file in files.items():
         for system, regions, workloads in _served(file):
             readers = list(filter(_has_reads, workloads))
-            for path, settings in settings_within(system.path, system.settings) if readers and len(regions) > 1 else ():
+            if not readers or len(regions) <= 1:
+                continue
+            for path, settings in settings_within(system.path, system.settings):
                 if (reads := getattr(settings, "reads", None)) not in AT_FOLLOWERS:
                     continue
                 message = f"reads: {reads} lets any server answer, but the clients send all reads to the leader"

@@ -111,8 +111,10 @@ def _misspelt(profile: Profile, used: Collection[str]) -> dict[str, str]:
     A matrix may hold more regions than a file uses, with names as similar as us-east-1 and us-east-2. But it has trips
     between those, and none from a region to a misspelling of its name.
     """
+    if len(profile.regions) * len(used) > _MOST_COMPARED:
+        return {}
     meant = {}
-    for region in profile.rtt_ms if len(profile.regions) * len(used) <= _MOST_COMPARED else ():
+    for region in profile.rtt_ms:
         unconnected = [other for other in used if other not in profile.rtt_ms[region]]
         if region not in used and (near := get_close_matches(region, unconnected, n=1)):
             meant[region] = near[0]

@@ -21,7 +21,9 @@ def check_replicas(file: ExperimentFile) -> Iterator[Finding]:
             continue
         from splitbrain.actors.protocols.dynamo.settings import DynamoSettings  # lazy: most files have no Dynamo
 
-        for region, replicas in settings.by_region.items() if isinstance(settings, DynamoSettings) else ():
+        if not isinstance(settings, DynamoSettings):
+            continue
+        for region, replicas in settings.by_region.items():
             path, servers = (*system.path, "n", region), regions.count(region)
             if not servers and region in zones:
                 yield path, f"{region} is a zone; give the replicas of {zones[region]}, which are spread over its zones"

@@ -30,7 +30,9 @@ def unfitting_units(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
             if stated.metric and value is not None:
                 misfits = _misfits(expect.reference(stated.metric), expect.quantity(value))
                 yield from ((("claim", number, key), message) for message in misfits)
-    for name, sum_ in file.size.sums.items() if file.size is not None else ():
+    if file.size is None:
+        return
+    for name, sum_ in file.size.sums.items():
         if sum_.measured is not None:
             yield from ((("size", "sums", name, "measured"), text) for text in _of_sum(sum_.measured, sum_.says or ""))
 

@@ -158,7 +158,9 @@ def _odd_round_trips(file: ExperimentFile) -> Iterator[Oddity]:
         elif rtt_ms == 0 and cluster.inside_region is None:
             message = f"messages inside {region} take no time; where the matrix says nothing it is"
             yield ("cluster", "latency"), f"{message} {INSIDE_REGION_RTT_MS} ms"
-    for region in profile.regions if profile.name == WRITTEN else ():
+    if profile.name != WRITTEN:
+        return
+    for region in profile.regions:
         if region not in used and not used <= profile.rtt_ms[region].keys():
             yield ("cluster", "latency"), f"the round trips name {region!r}, where no server is"
 
@@ -171,8 +173,12 @@ def _unknown_labels(file: ExperimentFile) -> Iterator[Oddity]:
     labels = {"fault": ("no step injects", faults), "type": ("no server here has a message", messages)}
     for number, text in enumerate(file.expect):
         line = expect.parse(text)
-        for reference in line.references if not line.variants else ():
-            for part in reference.labels.strip("[]").split(",") if reference.variant is None else ():
+        if line.variants:
+            continue
+        for reference in line.references:
+            if reference.variant is not None:
+                continue
+            for part in reference.labels.strip("[]").split(","):
                 label, _, value = part.partition("=")
                 if label in labels and value not in labels[label][1]:
                     problem, values = labels[label]
@@ -187,7 +193,9 @@ def _metrics_of_other_workloads(file: ExperimentFile, variant: str | None) -> It
     workloads = {workload.called: workload.kind for workload in workloads_of(file)}
     model = checks_of(file).get("linearizable", {}).get("model")
     for number, line in enumerate(map(expect.parse, file.expect)):
-        for reference in line.references if not line.variants or variant in line.variants else ():
+        if line.variants and variant not in line.variants:
+            continue
+        for reference in line.references:
             if reference.variant in (None, variant) and (reason := why_no_value(reference, workloads, model)):
                 yield ("expect", number), reason
 
@@ -253,7 +261,9 @@ def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
     """Find checkers that use the last reads of each key, while writes continue to the end of the run."""
     checkers = (CHECKERS[name] for name in checks_of(file) if name in CHECKERS)
     by_last_reads = [checker.name for checker in checkers if checker.reads_the_end and checker.within_ns is None]
-    for workload in workloads_of(file) if by_last_reads else ():
+    if not by_last_reads:
+        return
+    for workload in workloads_of(file):
         settle_ns = getattr(workload.settings, "settle_ns", SETTLE_NS)
         if settle_ns < SETTLE_NS:
             why = f"{by_last_reads[0]} looks at the last reads, and what they miss may still be on its way to a replica"

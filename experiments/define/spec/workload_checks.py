@@ -29,9 +29,10 @@ def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
     """Check that there is a workload, that names are unique, and that each mix uses only its workload's functions."""
     workloads = workloads_of(file)
     given = Counter(workload.path[:2] for workload in workloads)
-    for index in range(len(file.workload) if isinstance(file.workload, list) else 0):
-        if given["workload", index] != 1:
-            yield ("workload", index), f"name exactly one workload; {THERE_ARE}"
+    if isinstance(file.workload, list):
+        for index in range(len(file.workload)):
+            if given["workload", index] != 1:
+                yield ("workload", index), f"name exactly one workload; {THERE_ARE}"
     if not workloads and not file.services:  # a service may call others without any client
         yield ("workload",), f"name a workload; {THERE_ARE}"
     names = Counter(workload.called for workload in workloads)
@@ -39,10 +40,11 @@ def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
         if names[workload.called] > 1:
             yield workload.path, f"two workloads are called {workload.called}; give each a name of its own: name: ..."
         functions = workload.kind.functions
-        for function in mix_of(workload) if functions else ():
-            if function not in functions:
-                there_are = did_you_mean(function, functions)
-                yield (*workload.path, "mix", function), f"{workload.name} has no function {function!r}; {there_are}"
+        if functions:
+            for function in mix_of(workload):
+                if function not in functions:
+                    message = f"{workload.name} has no function {function!r}; {did_you_mean(function, functions)}"
+                    yield (*workload.path, "mix", function), message
         yield from _unknown_reads(workload)
 
 
@@ -53,7 +55,9 @@ def _unknown_reads(workload: NamedWorkload) -> Iterator[Finding]:
     functions, path = getattr(owner, "functions", ()), workload.path
     if key in workload.kind.__struct_fields__:
         functions, path = workload.kind.functions or tuple(mix_of(workload)), (*path, key)
-    for function in declared_reads(settings) if functions else ():
+    if not functions:
+        return
+    for function in declared_reads(settings):
         if function not in (*functions, "read"):
             yield path, f"{workload.name} has no function {function!r} for {key}; {did_you_mean(function, functions)}"
 
@@ -98,7 +102,9 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
     if system.name in SET_STORES and "add" in called and workload.kind.model != "linearizable-set":
         remedy = "use the workload set, or one whose model is linearizable-set"
         yield workload.path, f"{system.name} has `add` only for sets; {remedy}"
-    for function in called if offered else ():
+    if not offered:
+        return
+    for function in called:
         is_misspelt = workload.kind.functions and function not in workload.kind.functions  # see `check_workloads`
         if function not in offered and not is_misspelt:
             owner = service if is_service or system.path[2:] == ("server",) else short_name(system.name)

@@ -180,8 +180,10 @@ def _steps(transaction: Operation) -> list[Any]:
 
 def _sees_another(transaction: Operation, effects: Effects) -> bool:
     """Whether a transaction has read something that it had not written itself."""
+    if transaction.outcome != "ok":
+        return False
     own: list[Any] = []
-    for function, *rest in _steps(transaction) if transaction.outcome == "ok" else ():
+    for function, *rest in _steps(transaction):
         items = ((rest[0], item) for item in scalars(rest[-1])) if rest else ()  # each with its key
         if function in effects.changes:
             own += items

@@ -100,9 +100,10 @@ def located(references: Iterable[OperationRef], history: Iterable[tuple[int, Ope
     candidates: dict[tuple[int, int], list[int]] = {}
     references = list(references)
     wanted = {(reference.process, reference.invoke_ns) for reference in references}
-    for index, operation in history if wanted else ():
-        if (invocation := (operation.process, operation.invoke_ns)) in wanted:
-            candidates.setdefault(invocation, []).append(index)
+    if wanted:
+        for index, operation in history:
+            if (invocation := (operation.process, operation.invoke_ns)) in wanted:
+                candidates.setdefault(invocation, []).append(index)
     return {
         reference: reference.index if reference.index in indexes else indexes[-1]
         for reference in references

@@ -101,11 +101,12 @@ def flatten_objects(table: Table, notes: Notes) -> None:
     parts: dict[str, list[Any]] = {name: list(table[name]) for name in ("f", "key", "value", "result", "error", "type")}
     names: dict[str, None] = {}
     for row, (given, answer) in enumerate(zip(table["input"], table["result"], strict=True)):
-        for name, item in given.items() if isinstance(given, dict) else ():
-            names.setdefault(name)
-            meaning = meaning_of(name)
-            if meaning in parts:
-                parts[meaning][row] = item
+        if isinstance(given, dict):
+            for name, item in given.items():
+                names.setdefault(name)
+                meaning = meaning_of(name)
+                if meaning in parts:
+                    parts[meaning][row] = item
         if isinstance(answer, dict):
             names |= dict.fromkeys(answer)
             fields = {meaning_of(name): item for name, item in answer.items()}

@@ -231,11 +231,11 @@ def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
         for metric in (*LEADERS, *LOGS)
     }
     total_label = f"[{label.removeprefix(',')}]" if label else ""
-    for metric in LOGS if samples else ():
-        outcomes[metric.name + total_label] = _sum(
-            outcomes[f"{metric.name}[group={group}{label}]"] for group in samples
-        )
     if samples:
+        for metric in LOGS:
+            outcomes[metric.name + total_label] = _sum(
+                outcomes[f"{metric.name}[group={group}{label}]"] for group in samples
+            )
         outcomes[COMMITS + total_label] = sum(sample.reach or 0 for sample in samples.values()) or None
     return outcomes
 

@@ -46,12 +46,14 @@ def _ends_without_decision(sample: Sample, promised_ns: dict[tuple[str, str], in
     A promise that was never committed ends when the participant elects its next leader. It is recognised by that leader
     not requesting the outcome, as it would if it had the promise.
     """
+    if not promised_ns:
+        return {}
     run, requested_ns = sample.recording, {}
-    for observed in of_kinds(run.events, CallBegan) if promised_ns else ():
+    for observed in of_kinds(run.events, CallBegan):
         if isinstance(observed.event, CallBegan) and observed.event.function == "outcome":
             requested_ns[run.topology.service_of(observed.node), observed.event.key] = observed.time_ns
     elected_ns: dict[str, list[int]] = defaultdict(list)  # in order
-    for belief in sample.beliefs if promised_ns else ():
+    for belief in sample.beliefs:
         elected_ns[run.topology.service_of(belief.node)].append(belief.start_ns)
     ends_ns = {}
     for promise, at_ns in promised_ns.items():

@@ -110,9 +110,11 @@ class Anomalies:
         for transaction in self._transactions:
             for read in _uncommitted(transaction):
                 uncommitted.setdefault(read, transaction.invoke_ns)
+        if not uncommitted:
+            return 0
         deleted = sorted(read.key for read in uncommitted if read.value is None)
         count = 0
-        for transaction, steps in self.counted() if uncommitted else ():
+        for transaction, steps in self.counted():
             end_ns = transaction.return_ns or 0
             suspects = [read for read in _items_read(steps, deleted) if uncommitted.get(read, end_ns) < end_ns]
             if suspects and all(self._was_committed(read, end_ns) for read in suspects):
@@ -207,7 +209,9 @@ class Anomalies:
             unread.update(key for f, key, _ in steps if f == "append")
         keys = sorted(unread)
         for written_keys, (_, steps) in zip(written, self._committed, strict=True):
-            for f, at, _ in steps if written_keys and unread else ():
+            if not written_keys or not unread:
+                continue
+            for f, at, _ in steps:
                 read = _between(keys, *at) if f == "range" else [at] if f == "r" and at in unread else []
                 if read and (f == "range" or at not in written_keys):
                     raise NoValue(
@@ -257,7 +261,9 @@ def _items_read(steps: Sequence[Step], deleted: Sequence[str]) -> Iterator[Readi
         yield read
         if isinstance(read.value, tuple):
             yield from (Reading(read.key, item) for item in read.value)
-    for f, at, pairs in steps if deleted else ():
+    if not deleted:
+        return
+    for f, at, pairs in steps:
         if f == "range":
             present = dict(pairs or ())
             yield from (Reading(key, None) for key in _between(deleted, *at) if key not in present)

@@ -92,7 +92,9 @@ def _lag(sample: Sample, per_mille: int) -> float | None:
     ended_ns, open_ns = list[int](), list[int]()
     for (origin, _), arrivals in _arrivals(run).items():
         made_ns = arrivals.get(topology.whole_regions[origin], -1)
-        for region in others.get(origin, ()) if made_ns >= run.warm_up_ns else ():
+        if made_ns < run.warm_up_ns:
+            continue
+        for region in others.get(origin, ()):
             (ended_ns if region in arrivals else open_ns).append(arrivals.get(region, run.end_ns) - made_ns)
     return delay_ms(ended_ns, open_ns, per_mille, "changes had not reached another region")
 

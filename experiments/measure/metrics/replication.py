@@ -165,11 +165,12 @@ def keys_apart(events: Iterable[Observed], topology: Topology | None = None) -> 
             copies[service_of(node), key].append(event)
     replicas: dict[str, int] = {}
     members: dict[str, int] = {}
-    for observed in of_kinds(events, Configured, Owned) if copies else ():
-        if isinstance(observed.event, Configured):
-            replicas[service_of(observed.node)] = observed.event.n
-        elif isinstance(observed.event, Owned):
-            members[service_of(observed.node)] = observed.event.members
+    if copies:
+        for observed in of_kinds(events, Configured, Owned):
+            if isinstance(observed.event, Configured):
+                replicas[service_of(observed.node)] = observed.event.n
+            elif isinstance(observed.event, Owned):
+                members[service_of(observed.node)] = observed.event.members
     needed = {store: min(n, members.get(store, n)) for store, n in replicas.items()}
     return (
         sum(_are_apart(key_copies, needed.get(store, 0)) for (store, _), key_copies in copies.items())

@@ -94,7 +94,9 @@ def _oversold(sample: Sample) -> int:
     run, count = sample.recording, 0
     history = run.history if run.all_workloads is None else run.all_workloads
     counted = {(sale.process, sale.invoke_ns) for name in ("txn", "buy") for sale in sample.calls_of(name)}
-    for sales in by_store(run, TriedAgain, of_functions(history, "txn", "buy")).values() if counted else ():
+    if not counted:
+        return 0
+    for sales in by_store(run, TriedAgain, of_functions(history, "txn", "buy")).values():
         names: dict[tuple[Any, Any], set[Any]] = {}  # the orders of each item; an order may be written twice
         for sale in sorted(sales, key=lambda sale: sale.return_ns or 0):
             for name, product, item in _orders(sale):

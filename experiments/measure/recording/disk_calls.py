@@ -11,8 +11,10 @@ from splitbrain.experiments.measure.recording.recording import Recording, of_kin
 def unaffected_nodes(run: Recording) -> dict[int, tuple[NodeId, ...]]:
     """By the number of each injection that acts on disk calls, those of its nodes of which it affected none."""
     faults = [fault for fault in run.faults if fault.is_on_disk_calls]
+    if not faults:
+        return {}
     calls_ns: dict[tuple[str, NodeId], list[int]] = defaultdict(list)
-    for observed in of_kinds(run.events, DiskCallAffected) if faults else ():
+    for observed in of_kinds(run.events, DiskCallAffected):
         assert isinstance(observed.event, DiskCallAffected)
         calls_ns[observed.event.fault, observed.node].append(observed.time_ns)
     unaffected = {}

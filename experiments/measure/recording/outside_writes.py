@@ -37,7 +37,9 @@ def outside_remarks(run: Recording, *, has_failed_image: bool) -> Iterator[str]:
 def unreached_files(run: Recording) -> Iterator[str]:
     """A reason for each fault on a disk that could not reach all the files of its server."""
     outside = outside_writes(run)
-    for fault in run.faults if outside else ():
+    if not outside:
+        return
+    for fault in run.faults:
         if fault.fault == POWER_LOSS or fault.traits.loses_saved_data:
             for node in sorted(outside.keys() & fault.nodes):
                 name = run.topology.name(node)

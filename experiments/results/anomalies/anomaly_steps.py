@@ -52,12 +52,13 @@ def anomaly_of(check: str, verdict: Verdict, run: Recording) -> Anomaly:
     key = violation.keys[0] if last.function == "txn" and len(violation.keys) == 1 else last.key
     is_plain = checker in OF_READS and run.models.get(last.workload, "kv") in (*PLAIN_MODELS, *APART)
     others = _on_key(key, last, run) if is_plain or (words and last.function != "txn") else []
-    for read in _accesses(last, key) if is_plain and len(others) < HELD else ():
-        if wrong := wrong_read(read, [other for other in others if other != read], 2 * run.clock_bound_ns):
-            subject = "a read" if read.function == "read" else "a compare-and-set"
-            words = f"{subject}{f' of {key_name(key)}' if key else ''} {wrong.words}"
-            operations, elements = [*wrong.causes, read], wrong.elements
-            break
+    if is_plain and len(others) < HELD:
+        for read in _accesses(last, key):
+            if wrong := wrong_read(read, [other for other in others if other != read], 2 * run.clock_bound_ns):
+                subject = "a read" if read.function == "read" else "a compare-and-set"
+                words = f"{subject}{f' of {key_name(key)}' if key else ''} {wrong.words}"
+                operations, elements = [*wrong.causes, read], wrong.elements
+                break
     if len(others) < HELD and (wrong := wrong_type(operations[-1], others, elements)):
         words = f"a read{f' of {key_name(key)}' if key else ''} {wrong.words}"
         operations, elements = [*wrong.causes, operations[-1]], wrong.elements
@@ -133,7 +134,9 @@ def _accesses(operation: Operation, key: str) -> Iterator[Operation]:
         yield from [operation] if operation.key == key else []
         return
     steps = operation.result if operation.outcome == "ok" and operation.result else operation.value
-    for step in steps if isinstance(steps, tuple) else ():
+    if not isinstance(steps, tuple):
+        return
+    for step in steps:
         match step:
             case "r", its_key, result if str(its_key) == key:
                 yield replace(operation, function="read", key=key, value=None, result=result)

@@ -26,7 +26,9 @@ class LogSearch:
 
     def add_files(self, folder: Path, topology: Topology) -> None:
         """Search the logs of a stored run."""
-        for node in topology.servers if self._patterns else ():
+        if not self._patterns:
+            return
+        for node in topology.servers:
             with suppress(FileNotFoundError):  # it has logged nothing
                 for line in (folder / f"{topology.name(node)}.log").read_text("utf-8", "replace").splitlines():
                     self.add(node, line)

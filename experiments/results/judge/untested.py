@@ -86,8 +86,9 @@ def gaps_of(plan: Plan, run: Recording) -> Gaps:
 def gaps_without_checks(plan: Plan, run: Recording) -> Gaps:
     """The gaps that matter without checks: an expectation, such as no lost updates, may hold only because of them."""
     gaps: Gaps = {}
-    for part in coverages(run.history, run.models) if plan.expect else ():
-        note_gaps(gaps, part.essential_gaps())
+    if plan.expect:
+        for part in coverages(run.history, run.models):
+            note_gaps(gaps, part.essential_gaps())
     return gaps
 
 

@@ -19,7 +19,9 @@ def disk_gaps(run: Recording) -> dict[str, dict[str, bool]]:
     settled_ns = {observed.node: observed.time_ns for observed in settled}
     unaffected = unaffected_nodes(run)
     for fault in run.faults:
-        for node in fault.nodes if fault.fault == "failed_fsync" else ():
+        if fault.fault != "failed_fsync":
+            continue
+        for node in fault.nodes:
             is_kept = node not in unaffected.get(fault.number, ()) and settled_ns.get(node, -1) < fault.planned_ns
             gaps.setdefault(BLOCKS_KEPT, {})[run.topology.name(node)] = is_kept
     exited = {observed.node for observed in of_kinds(run.events, DiskFailed)}

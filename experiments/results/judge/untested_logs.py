@@ -11,9 +11,10 @@ def log_gaps(plan: Plan, run: Recording) -> dict[str, dict[str, bool]]:
     """A gap, as in `untested.py`, for each `when: node logs ...` of the schedule."""
     conditions = [step.when for step in plan.chaos if step.when and is_about_logs(step.when)]
     search = LogSearch(conditions)
-    for observed in of_kinds(run.events, Logged) if conditions else ():
-        if isinstance(observed.event, Logged) and 0 <= observed.time_ns <= run.duration_ns:
-            search.add(observed.node, observed.event.line)
+    if conditions:
+        for observed in of_kinds(run.events, Logged):
+            if isinstance(observed.event, Logged) and 0 <= observed.time_ns <= run.duration_ns:
+                search.add(observed.node, observed.event.line)
     met = search.met(run.topology)
     return {f"no line matched `{_escaped(condition)}`": {"": condition not in met} for condition in conditions}
 

@@ -259,10 +259,11 @@ class PrometheusCollector:
             yield self._of_node("splitbrain_node_up", node, self._up[node])
         for node in servers:
             yield self._of_node("splitbrain_node_paused", node, self._paused.get(node, False))
-        for node in servers if self._terms else ():
-            for role in ROLES:
-                plays = node in self._roles and self._roles[node].role == role
-                yield self._of_node("splitbrain_node_role", node, plays, role=role)
+        if self._terms:
+            for node in servers:
+                for role in ROLES:
+                    plays = node in self._roles and self._roles[node].role == role
+                    yield self._of_node("splitbrain_node_role", node, plays, role=role)
         for node, term in self._terms.items():
             yield self._of_node("splitbrain_node_term", node, term)
         for node, index in self._committed.items():

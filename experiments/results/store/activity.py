@@ -101,7 +101,9 @@ def write_progress(descriptor: int, progress: Activity | RunProgress) -> None:
 
 def read_progress(path: Path, kind: type[T]) -> T | None:
     """The progress in a file; None if it has none, or can't be read."""
-    for _ in range(READS if path.is_file() and not path.is_symlink() else 0):
+    if not path.is_file() or path.is_symlink():
+        return None
+    for _ in range(READS):
         with suppress(OSError, msgspec.DecodeError, UnicodeError), path.open("rb") as file:
             if not fails_checksum(line := file.readline(LONGEST_BYTES).rstrip()):
                 return decode_json(line, kind)

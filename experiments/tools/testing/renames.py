@@ -23,7 +23,9 @@ def new_names(then: Mapping[str, Any], now: Mapping[str, Any]) -> dict[str, str]
 def with_names(document: Mapping[str, Any], names: Mapping[str, str], *, now: Mapping[str, Any]) -> dict[str, Any]:
     """A document with new names in its services and steps, and in the checks that have them in the design `now`."""
     changed = dict(document)
-    for key, value in document.items() if names else ():
+    if not names:
+        return changed
+    for key, value in document.items():
         if key == "services":
             changed[key] = {names.get(name, name): service for name, service in value.items()}
         elif key in ("order", "chaos"):

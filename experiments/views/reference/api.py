@@ -94,9 +94,11 @@ def definition(module: str, name: str) -> Definition:
     if name in (defined := _definitions_in(module)):
         return defined[name]
     for node in ast.walk(_parsed(module)[0]):
-        for alias in node.names if isinstance(node, ast.ImportFrom) else ():
+        if not isinstance(node, ast.ImportFrom):
+            continue
+        for alias in node.names:
             if name == (alias.asname or alias.name):
-                return definition(getattr(node, "module", ""), alias.name)._replace(name=name)
+                return definition(node.module or "", alias.name)._replace(name=name)
     raise KeyError(f"{module} neither defines nor imports {name}")
 
 

@@ -143,7 +143,9 @@ def _problems(table: Survival, together: GroupJudgement) -> Iterator[str]:
     """Why the group is not ok: each check and expectation, with the first run in which it did not pass."""
     found: dict[str, list[str]] = {}
     for where, run in _named_runs(table):
-        for broken in () if run.ok else all_broken(run.beside_harms):
+        if run.ok:
+            continue
+        for broken in all_broken(run.beside_harms):
             if broken.outcome != EXPECTED_FAILURE:
                 found.setdefault(broken.headline, []).append(f"{where}: {broken.because}")
     yield from (f"{headline} in {counted(len(runs), 'run')}; {runs[0]}" for headline, runs in found.items())

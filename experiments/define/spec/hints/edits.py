@@ -120,11 +120,12 @@ def _renamed(mistake: Mistake, value: Any) -> Iterator[Edit]:
         yield from (Edit(path, (*path[:-1], name), each) for each in _under(name, key, value))
     if parts & {"no", "disable", "without", "per"} or isinstance(value, dict) or len(path) == 1:
         return
-    for name, kind in known.items() if len(path) > 2 else ():
-        words = _words(kind)
-        meant = [word for word in words if (word in parts) is value]  # sloppy: false is quorum: strict
-        if parts.intersection(words) and len(meant) == 1:
-            yield Edit(path, (*path[:-1], name), meant[0])
+    if len(path) > 2:
+        for name, kind in known.items():
+            words = _words(kind)
+            meant = [word for word in words if (word in parts) is value]  # sloppy: false is quorum: strict
+            if parts.intersection(words) and len(meant) == 1:
+                yield Edit(path, (*path[:-1], name), meant[0])
     for name, kind in known.items():
         if parts > set(parts_of(name)) or (parts.intersection(parts_of(name)) and value in _words(kind)):
             values = spellings(value, key) if parts & {"ms", "s"} else [value]

@@ -118,10 +118,12 @@ def _by_setting(mistakes: list[Mistake], file: File) -> Iterator[Mistake]:
 def corrected(file: File, mistakes_of: MistakesOf) -> tuple[File, list[Correction], list[Mistake]]:
     """A file after all the edits that help, those edits, and the mistakes that are left."""
     mistakes = mistakes_of(file)
+    if not _is_small(file):
+        return file, [], mistakes
     corrections: list[Correction] = []
     tried: set[Path] = set()
     reported = 0
-    for _ in range(MOST_TRIED if _is_small(file) else 0):
+    for _ in range(MOST_TRIED):
         # Unknown keys come first, since they may be the keys that are missing.
         mistake = min((each for each in mistakes if each.path not in tried), key=lambda m: not m.known, default=None)
         if mistake is None or reported >= MOST_REPORTED:

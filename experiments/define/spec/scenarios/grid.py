@@ -60,7 +60,9 @@ def under_scenarios(
                 yield _under(design, scenario, _applied(design.tree, case.over))
         for scenario, calm in _baseline(design.tree, [case for case in cases if isinstance(case, Case)]):
             yield _under(design, replace(scenario, left_out=left_out), calm)
-        for index, own in enumerate(schedules if has_own else (), start=len(rows)):
+        if not has_own:
+            continue
+        for index, own in enumerate(schedules, start=len(rows)):
             yield _under(design, replace(_own_scenario(own), row=index, left_out=left_out), own.tree)
 
 
@@ -71,7 +73,9 @@ def _misnamed(tree: Tree, names: Sequence[str]) -> Iterator[Problem]:
         tree.plain().get("expect"),
         dict.fromkeys(name for name in names if name not in options),
     )
-    for number, text in enumerate(lines if isinstance(lines, list) else ()):
+    if not isinstance(lines, list):
+        return
+    for number, text in enumerate(lines):
         try:
             line = expect.parse(str(text))
         except expect.MalformedExpectation:

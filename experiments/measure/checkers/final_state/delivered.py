@@ -169,7 +169,9 @@ def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[LogPa
                 attends[process] = f"group {name}"
             case CallEnded(process, _, assignment) if process in attends:
                 group = attends.pop(process)
-                for share in assignment if isinstance(assignment, tuple) else ():
+                if not isinstance(assignment, tuple):
+                    continue
+                for share in assignment:
                     match share:
                         case (int(number), int(since), *_):
                             held = (since, observed.node)

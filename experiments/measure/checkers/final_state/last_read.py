@@ -49,9 +49,9 @@ def with_operations(
         field: the key under which a case holds its value.
         asks: the function that sends values.
     """
-    sent_at = {
-        operation.value: index for index, operation in enumerate(history if cases else ()) if operation.function == asks
-    }
+    if not cases:
+        return []
+    sent_at = {operation.value: index for index, operation in enumerate(history) if operation.function == asks}
 
     def about(value: Any) -> dict[str, Any]:
         return {"operations": (sent_at.get(value, read_index), read_index), "values": (value,), "keys": ()}

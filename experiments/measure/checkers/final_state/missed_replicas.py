@@ -37,7 +37,9 @@ def replicas_apart_in(run: Recording) -> list[Span]:
         spans += [Span(since_ns, run.end_ns) for since_ns in down_ns.values()]
     if run.system_events is not None and HealthChanged not in run.system_events:
         return [Span(begin_ns, end_ns + UNSEEN_SUSPICIONS_NS) for begin_ns, end_ns in spans]
-    for node, span in _suspicions(run, servers) if spans else ():
+    if not spans:
+        return []
+    for node, span in _suspicions(run, servers):
         if span.begin_ns < (end_ns := min(span.end_ns, down_ns.get(node, span.end_ns))):
             spans.append(Span(span.begin_ns, end_ns))
     return spans

@@ -101,9 +101,11 @@ def _except_forgotten(
     A store whose replicas lose their data in a crash keeps a write, also a delete or a replacement, only as long as
     fewer than its W replicas crash after it.
     """
+    if not findings:
+        return []
     configured: Configured | None = None
     stops: list[tuple[int, int]] = []  # (time, node)
-    for observed in of_kinds(events if findings else (), Configured, NodeStopped):
+    for observed in of_kinds(events, Configured, NodeStopped):
         if isinstance(observed.event, Configured):
             configured = observed.event
         elif isinstance(observed.event, NodeStopped):

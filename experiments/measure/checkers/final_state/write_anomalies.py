@@ -142,7 +142,9 @@ class KeyHistory:
     def undeleted(self) -> list[Finding]:
         """Reads that show a value though a delete of it was acknowledged before they began."""
         deleted_by, findings = self.replacements.deleted_by, []
-        for read in self.reads if deleted_by else ():
+        if not deleted_by:
+            return []
+        for read in self.reads:
             for value in shown_by(read):
                 delete = deleted_by.get(value)
                 if delete is not None and (delete.return_ns or 0) < read.invoke_ns and value not in self.several:

@@ -40,7 +40,9 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     refuse_unknown(history, [(name,) for name in FUNCTIONS], "long-fork")
     writes: dict[Any, list[tuple[int, Any]]] = defaultdict(list)  # key -> when each write began, and its value
     for operation in sorted(history, key=attrgetter("invoke_ns")):
-        for kind, key, value in steps_of(operation) if operation.outcome != "fail" else ():
+        if operation.outcome == "fail":
+            continue
+        for kind, key, value in steps_of(operation):
             if kind in WRITES:
                 writes[key].append((operation.invoke_ns - 2 * clock_bound_ns, value))
     groups: dict[frozenset[Any], list[_Read]] = defaultdict(list)
@@ -70,9 +72,11 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
 
 def _of_others(operation: Operation) -> dict[Any, Any]:
     """The external reads of a successful operation: its first read of each key that it had not yet written."""
+    if operation.outcome != "ok" or operation.result is None:
+        return {}
     reads: dict[Any, Any] = {}
     own = set()
-    for kind, key, value in steps_of(operation) if operation.outcome == "ok" and operation.result is not None else ():
+    for kind, key, value in steps_of(operation):
         if kind in WRITES:
             own.add(key)
         elif kind in READS and key not in own:

@@ -52,9 +52,11 @@ def _is_read(operation: Operation) -> bool:
 
 
 def _below(reads: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:
+    if initial is None:
+        return []
     return [
         {"operations": [index], "what": f"{named(read, index)} returned {read.result!r}, below the initial {initial!r}"}
-        for index, read in (() if initial is None else reads)
+        for index, read in reads
         if rank(read.result) < rank(initial)
     ]
 

@@ -29,10 +29,11 @@ def pram(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     order = Order(accessed)
     anomalies: dict[str, list[Any]] = {"never-written": unwritten(accessed, history), "out-of-order": []}
     readers = dict.fromkeys(order.nodes[number].session for number, _ in order.reads())
-    for session in () if order.has_one_view() else suspect_sessions(order, {}):
-        cycle = contradiction(order, session, {})
-        if cycle is not None:
-            anomalies["out-of-order"].append(case_of(order, cycle[:8], history))
+    if not order.has_one_view():
+        for session in suspect_sessions(order, {}):
+            cycle = contradiction(order, session, {})
+            if cycle is not None:
+                anomalies["out-of-order"].append(case_of(order, cycle[:8], history))
     keys = len({step.version[0] for step in accessed.steps})
     unknown = why_unknown(accessed, bool(readers), "nobody read anything")
     method = "closure of each process's view (Wei et al. 2013)"

@@ -109,11 +109,12 @@ class _Cases:
         for index, read in sorted(key_set.reads, key=lambda pair: pair[1].return_ns or 0):
             items = items_of(read)
             distinct = set(items)
-            for element, count in Counter(items).items() if len(distinct) < len(items) else ():
-                if count > 1 and element not in repeated:
-                    repeated.add(element)
-                    what = f"reads {element!r} {count:,} times, but a read must list each value once"
-                    yield "duplicated", self._case(element, what, read, index)
+            if len(distinct) < len(items):
+                for element, count in Counter(items).items():
+                    if count > 1 and element not in repeated:
+                        repeated.add(element)
+                        what = f"reads {element!r} {count:,} times, but a read must list each value once"
+                        yield "duplicated", self._case(element, what, read, index)
             for element in sorted(distinct - seen, key=repr):
                 if why := self._why_impossible(adds.get(element), read):
                     sent = [key_set.added_at[element]] if element in adds else []

@@ -11,7 +11,7 @@ and the times of operations play no part (`staleness` is about those).
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from heapq import heapify, heappop, heappush
 from itertools import chain
 from typing import Any, NamedTuple
@@ -211,11 +211,14 @@ def violations_of(wanted: Guarantee, accessed: Accesses, sessions: Sequence[list
     causes = _causes(wanted, accessed) if wanted.done else None
     for session in sessions:
         by_key: dict[str, list[Edge]] = defaultdict(list)
-        required_edges = (
-            _edge(required.cause, required.read, wanted.name)._replace(through=required.effect.place)
-            for required in (causes.owed(session) if causes else ())
-        )
-        for edge in chain(wanted.met(session), required_edges):
+        found: Iterable[Edge] = wanted.met(session)
+        if causes:
+            required_edges = (
+                _edge(required.cause, required.read, wanted.name)._replace(through=required.effect.place)
+                for required in causes.owed(session)
+            )
+            found = chain(found, required_edges)
+        for edge in found:
             if edge.older != edge.newer and edge.older[1] is not None:
                 by_key[edge.older[0]].append(edge)
         for key, edges in by_key.items():

@@ -67,11 +67,12 @@ class Streaks:
         subjects = (one.key, None), (one.key, one.function), (None, one.function)
         if in_time and is_progress(one):
             self._answered[one.function] += is_late
-            for subject in subjects if self._open else ():
-                if (streak := self._open.pop(subject, None)) is not None:
-                    streak.until_ns, streak.is_over = min(streak.until_ns, ended_ns), True
-                    self._some_recover |= subject[0] is not None and streak.late > 0
-                    self._long += [streak] if self._is_long(streak) else []
+            if self._open:
+                for subject in subjects:
+                    if (streak := self._open.pop(subject, None)) is not None:
+                        streak.until_ns, streak.is_over = min(streak.until_ns, ended_ns), True
+                        self._some_recover |= subject[0] is not None and streak.late > 0
+                        self._long += [streak] if self._is_long(streak) else []
         elif not in_time or one.ended_ns is not None:  # else the end of the run cut it off
             self._failed[one.function] += is_late
             for subject in subjects:

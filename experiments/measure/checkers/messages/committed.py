@@ -53,8 +53,9 @@ def committed_offsets(history: Sequence[Operation]) -> Iterator[tuple[str, dict[
                 listed[partition].append(
                     Listed(operation.invoke_ns, operation.return_ns or 0, reported.get(partition), index)
                 )
-    for partition, commit in _implicit(history, listed) if listed else ():
-        commits[partition].append(commit)
+    if listed:
+        for partition, commit in _implicit(history, listed):
+            commits[partition].append(commit)
     for partition, reports in sorted(listed.items()):
         yield from _judge(partition, commits[partition], reports)
 

@@ -117,7 +117,9 @@ def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int,
                 yield "other-value", {"operation": read.place, "what": what}
     acknowledged = dict[int, Value]()  # at the offsets that nobody read
     for write in writes:
-        for offset, value in with_offsets(write) if write.is_kept else ():
+        if not write.is_kept:
+            continue
+        for offset, value in with_offsets(write):
             other = seen[offset] if offset in seen else acknowledged.setdefault(offset, value)
             if other != value:
                 how = f"a read returned record {other} there" if offset in seen else f"so was record {other}"
@@ -153,7 +155,9 @@ def uncommitted(writes: Sequence[Written], reads: Sequence[Read], traffic: Traff
         return
     not_aborted = {value for write in writes if write.transaction not in traffic.aborted for value in write.values}
     for read in reads:
-        for offset, value in read.records if read.only_committed else ():
+        if not read.only_committed:
+            continue
+        for offset, value in read.records:
             owner = owners.get((offset, value))
             if owner is None or traffic.committing_ns.get(owner, inf) <= (read.operation.return_ns or 0):
                 continue
@@ -180,7 +184,9 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
     written: dict[Value, dict[Name, int]] = defaultdict(dict)  # how often each batch holds a value
     sent_at: dict[Value, list[int]] = defaultdict(list)  # indexes in the history
     for write in writes:
-        for value, times in Counter(write.values).items() if write.operation.outcome != "fail" else ():
+        if write.operation.outcome == "fail":
+            continue
+        for value, times in Counter(write.values).items():
             written[value][write.name] = times
             sent_at[value].append(write.place)
     several = [(sorted(offsets), value) for value, offsets in offsets_of.items() if len(offsets) > 1]

@@ -65,8 +65,10 @@ def _passed(offsets: Sequence[int], reads: Sequence[Read]) -> dict[int, Read]:
 
 def _writers(values: set[Value], writes: Sequence[Written], traffic: Traffic) -> dict[Value, list[tuple[Written, int]]]:
     """Value -> (write, index in its batch) of its possible writers. Omits values that a reader may rightly miss."""
+    if not values:
+        return {}
     writers = defaultdict[Value, list[tuple[Written, int]]](list)
-    for write in writes if values else ():
+    for write in writes:
         for index, value in enumerate(write.values):
             if value in values and write.operation.outcome != "fail":
                 writers[value].append((write, index))
@@ -83,10 +85,11 @@ class Removable:
     def __init__(self, writes: Sequence[Written], traffic: Traffic) -> None:
         self.policy = traffic.policy
         sizes, firsts = dict[Name, tuple[int, int]](), dict[Name, int]()
-        for write in writes if self.policy.retention_size is not None else ():
-            sizes.setdefault(write.name, (write.begun_ns, size_of(write.keys, write.values)))
-            if write.first is not None:
-                firsts[write.name] = write.first
+        if self.policy.retention_size is not None:
+            for write in writes:
+                sizes.setdefault(write.name, (write.begun_ns, size_of(write.keys, write.values)))
+                if write.first is not None:
+                    firsts[write.name] = write.first
         self.is_measured = all(len(name) > 1 for name in sizes)  # otherwise a batch may be stored more than once
         begun = sorted(sizes.values())
         self.begun_ns = [invoke_ns for invoke_ns, _ in begun]
@@ -95,7 +98,9 @@ class Removable:
         self.firsts = [first for first, _ in stored]
         self.sizes_before = [0, *accumulate(size for _, size in stored)]
         self.by_key: dict[str | None, list[tuple[float, int]]] = defaultdict(list)  # (offset, when it was written)
-        for write in writes if self.policy.compact else ():
+        if not self.policy.compact:
+            return
+        for write in writes:
             if write.operation.outcome != "fail" and write.transaction not in traffic.aborted:
                 for index, key in enumerate(write.keys):
                     offset = float("inf") if write.first is None else write.first + index

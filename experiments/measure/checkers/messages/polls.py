@@ -171,7 +171,9 @@ def is_of_log_client(one: Operation) -> bool:
 
 def taken_by(one: Operation) -> Iterator[tuple[str, int]]:
     """(partition, offset) of the records that a group consumed in this committed transaction."""
-    for name, *arguments in steps_of(one) if one.outcome == "ok" else ():
+    if one.outcome != "ok":
+        return
+    for name, *arguments in steps_of(one):
         if name == "poll" and len(arguments) == 2:
             yield from ((str(arguments[0]), offset) for offset, _ in arguments[1] or ())
 

@@ -94,11 +94,15 @@ def _passed_by_offsets(history: Sequence[Operation], traffic: Traffic) -> Found:
         of_key.sort()
     for operation in history:
         value: Any = operation.value
-        for key, offset in value if operation.function == "commit_offsets" else ():
+        if operation.function != "commit_offsets":
+            continue
+        for key, offset in value:
             commits[key].append((operation.invoke_ns, max(offset, commits[key][-1][1]) if commits[key] else offset))
     for index, operation in enumerate(history):
         result: Any = operation.result
-        for key, listed in (result or ()) if operation.function == "list_committed_offsets" else ():
+        if operation.function != "list_committed_offsets":
+            continue
+        for key, listed in result or ():
             begun = bisect_right(commits[key], operation.return_ns or 0, key=lambda commit: commit[0])
             highest = commits[key][begun - 1][1] if begun else -1
             following = bisect_right(offsets[key], highest)

@@ -62,7 +62,9 @@ class Steps:
         self.chains[chain].append(number)
         self.times_ns.append((operation.return_ns if definite else None) or operation.invoke_ns)
         self.calls_ns.append(operation.invoke_ns)
-        for value in () if step.leaves is NOTHING else (step.leaves, NOTHING):
+        if step.leaves is NOTHING:
+            return
+        for value in (step.leaves, NOTHING):
             self._writers[operation.key, value].setdefault(chain, []).append(number)
 
     def sources(self, step: Step) -> dict[int, list[int]]:

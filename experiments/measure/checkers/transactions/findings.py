@@ -111,7 +111,9 @@ def with_writes_ordered(findings: Findings, acts: MicroOps, observed: Callable[[
 
     If the history is long or the budget runs out, the findings from the known orders are returned unchanged.
     """
-    for level, (kind, rests_on, search) in WITHOUT_CONFLICTS.items() if len(acts.history) <= FEW else ():
+    if len(acts.history) > FEW:
+        return findings
+    for level, (kind, rests_on, search) in WITHOUT_CONFLICTS.items():
         if level in findings.kept():
             reads = observed()
             by_ranges = rests_on == DATA and any(read.lacked for read in reads.reads)

@@ -159,7 +159,9 @@ def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
     if given is None and not isinstance(initial, tuple | list | None):
         raise UnusableModel(f"a list can't begin as {initial!r}; give a list, a map of lists, or null")
     order = np.lexsort((reads.length, reads.key))
-    for read in order[np.flatnonzero(np.diff(reads.key[order], prepend=-1))].tolist() if initial else ():
+    if not initial:
+        return
+    for read in order[np.flatnonzero(np.diff(reads.key[order], prepend=-1))].tolist():
         node, (_, key, value) = int(reads.node[read]), lists.acts.step(reads.row[read])
         expected = tuple((initial if given is None else given.get(str(key))) or ())
         sizes[reads.key[read]] = len(expected)

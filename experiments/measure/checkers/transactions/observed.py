@@ -94,8 +94,9 @@ def of_registers(registers: Registers, clock_bound_ns: int, *, gaps: bool) -> Ob
             observations.append(Observation(read.node, read.key, read.writer, seen, read.lacked))
             if writes[read.key].get(read.node, -1) > read.row:
                 following[read.key, read.writer].append(read.node)
-    for key, nodes in readers_of(registers.gaps, registers.writes, 0, count).items() if gaps else ():
-        observations += (Observation(node, key, INITIAL, (), lacked=True) for node in nodes)
+    if gaps:
+        for key, nodes in readers_of(registers.gaps, registers.writes, 0, count).items():
+            observations += (Observation(node, key, INITIAL, (), lacked=True) for node in nodes)
     return Observed(registers.acts, observations, writes, following, clock_bound_ns)
 
 

@@ -222,7 +222,9 @@ def _gaps_of(history: Sequence[Operation], registers: Registers, expected: Seque
     rank = {key: index for index, key in enumerate(keys)}
     gaps: list[Gap] = []
     for node, operation in enumerate(history):
-        for f, between, pairs in _steps(operation) if operation.outcome == "ok" else ():
+        if operation.outcome != "ok":
+            continue
+        for f, between, pairs in _steps(operation):
             if f == "range":
                 first, end = (bisect_left(keys, _order(key), key=_order) for key in between)
                 shown = [rank[key] for key, _ in pairs or () if first <= rank.get(key, -1) < end]
@@ -261,9 +263,11 @@ class _TransactionView:
 def _changes(history: Sequence[Operation]) -> Iterator[tuple[str, Case]]:
     """Find keys whose value changed within a transaction: at most one case of each kind per transaction."""
     for index, operation in enumerate(history):
+        if operation.outcome != "ok":
+            continue
         view = _TransactionView()
         cases: dict[str, Case] = {}
-        for function, key, value in _steps(operation) if operation.outcome == "ok" else ():
+        for function, key, value in _steps(operation):
             changed: list[tuple[Any, KeyView, KeyView]] = []
             if function == "w":
                 view.seen[key] = KeyView(value, OWN)

@@ -79,7 +79,9 @@ def _conflicts(observed: Observed, order: Sequence[int], exclusive: bool) -> Ite
         if following < len(positions) and positions[following] < index[start]:
             other = order[positions[following]]
             yield [(start, other)] if read.writer == INITIAL else [(other, _commit(read.writer)), (start, other)]
-    for positions in commits.values() if exclusive else ():
+    if not exclusive:
+        return
+    for positions in commits.values():
         for first, other in pairwise(order[position] // 2 for position in positions):
             if index[_start(other)] < index[_commit(first)]:
                 yield [(_commit(other), _start(first)), (_commit(first), _start(other))]

@@ -179,7 +179,9 @@ class _Search:
         needed = dict(oldest)
         last_user: dict[int, int] = {}
         for node in reversed(order):
-            for other in self.saw[node] if node in needed else ():
+            if node not in needed:
+                continue
+            for other in self.saw[node]:
                 if index[other] > needed[node]:
                     needed[other] = min(needed.get(other, len(order)), needed[node])
                     last_user.setdefault(other, node)

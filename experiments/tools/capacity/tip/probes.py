@@ -98,15 +98,16 @@ class Probes:
         names = {key: probe.name for key, probe in asked.items()}
         new = {names[key]: probe for key, probe in asked.items() if names[key] not in self.known}
         in_order = list(new)
-        for index, outcome in in_pools(_run_probe, list(new.values()), min(cores(), len(new))) if new else ():
-            if isinstance(outcome, ProcessDied):
-                plan = new[in_order[index]].plan
-                raise FabricError(f"the run of {plan.title} with seed {plan.seed} was lost: {outcome}")
-            if isinstance(outcome, Exception):
-                raise outcome
-            self._keep(in_order[index], outcome)
-            self.used.add(in_order[index])
-            self.on_run(len(self.used))
+        if new:
+            for index, outcome in in_pools(_run_probe, list(new.values()), min(cores(), len(new))):
+                if isinstance(outcome, ProcessDied):
+                    plan = new[in_order[index]].plan
+                    raise FabricError(f"the run of {plan.title} with seed {plan.seed} was lost: {outcome}")
+                if isinstance(outcome, Exception):
+                    raise outcome
+                self._keep(in_order[index], outcome)
+                self.used.add(in_order[index])
+                self.on_run(len(self.used))
         self.used.update(names.values())
         return {key: self.known[name] for key, name in names.items()}
 

@@ -102,6 +102,8 @@ class CapturedRun:
 
     def note_drops(self, doubled: Container[int] = ()) -> None:
         """Mark the messages that the order has dropped or lost, except those of which a play has a copy left."""
-        for index, sent in enumerate(self.order.sent if self.order is not None else ()):
+        if self.order is None:
+            return
+        for index, sent in enumerate(self.order.sent):
             send = self.capture.send_of(sent.message, sent.delivery.sender, sent.delivery.node)
             send.is_dropped = not (sent.is_pending or send.deliveries or index in doubled)

@@ -122,7 +122,9 @@ def run(
 
 def _each(batch: Batch, on_lost: Callable[[Lost], None] | None) -> Iterator[tuple[Plan, Finished]]:
     plans = batch.plans
-    for index, ended in run_batch(batch, unwatched) if plans else ():
+    if not plans:
+        return
+    for index, ended in run_batch(batch, unwatched):
         if isinstance(ended, Finished) and ended.summary.failed is None:
             if ended.summary.interrupted:
                 raise KeyboardInterrupt

@@ -221,5 +221,7 @@ def _differences(sides: list[ast.expr], scope: dict[str, Any]) -> Iterator[Opera
         equal, rests = len(same), [{key: value[key] for key in value if key not in same} for value in values]
     else:
         return
-    for side, rest in zip(sides, rests, strict=True) if any(rests) else ():
+    if not any(rests):
+        return
+    for side, rest in zip(sides, rests, strict=True):
         yield Operand(ast.unparse(side), copy_of(rest), equal)

@@ -62,18 +62,26 @@ def needed(document: Document, *, try_document: TryDocument = try_document) -> l
     ]
 
 
+def _shifted(document: Document, nudge_ms: int) -> Iterator[tuple[str, Document]]:
+    """The document with each time of its schedule moved by this much, in both directions."""
+    steps = document.get("chaos") or []
+    for index, step in enumerate(steps):
+        for key, (verb, more, less) in SHIFTS.items():
+            if key not in step or ".." in step[key]:
+                continue
+            for sign, direction in ((1, more), (-1, less)):
+                moved_ns = duration_ns(step[key]) + sign * nudge_ms * MS
+                if moved_ns >= (key == "for"):
+                    change = f"with {named(steps, index)} {verb} {nudge_ms} ms {direction}"
+                    yield change, replaced(document, ("chaos", index, key), duration_text(moved_ns))
+
+
 def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
     """Yield (description, changed document): growing shifts of a short schedule, removed faults, other seeds."""
     steps = document.get("chaos") or []
-    for nudge_ms in NUDGES_MS if len(steps) <= MOST_SHIFTED else ():
-        for index, step in enumerate(steps):
-            for key, (verb, more, less) in SHIFTS.items():
-                if key in step and ".." not in step[key]:
-                    for sign, direction in ((1, more), (-1, less)):
-                        moved_ns = duration_ns(step[key]) + sign * nudge_ms * MS
-                        if moved_ns >= (key == "for"):
-                            change = f"with {named(steps, index)} {verb} {nudge_ms} ms {direction}"
-                            yield change, replaced(document, ("chaos", index, key), duration_text(moved_ns))
+    if len(steps) <= MOST_SHIFTED:
+        for nudge_ms in NUDGES_MS:
+            yield from _shifted(document, nudge_ms)
     for index in range(len(steps)):
         yield f"without {named(steps, index)}", without(document, ("chaos", index))
     for seed in range(1, OTHER_SEEDS + 1):

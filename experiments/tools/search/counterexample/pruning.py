@@ -93,7 +93,9 @@ class _Selection:
                 and self._has_effect(step)
             ):
                 yield step
-            for send in step.sent if not subject.values else ():
+            if subject.values:
+                continue
+            for send in step.sent:
                 if (
                     isinstance(send.message, Reply)
                     and send.message.error is None

@@ -127,14 +127,18 @@ class Subject:
         return [step.index for step in steps if not nodes or recording.topology.name(step.node) in nodes][-1:]
 
     def _leaders(self) -> Iterator[int]:
-        for step in self._steps_in_time() if self._focus.terms else ():
+        if not self._focus.terms:
+            return
+        for step in self._steps_in_time():
             if any(election.term in self._focus.terms for election in elections_in(step)):
                 yield step.index
 
     def _entry_steps(self) -> Iterator[int]:
         """The steps that write, commit or apply the log entries that the checker names."""
         indexes, committed = self._focus.indices, dict[NodeId, int]()
-        for step in self._steps_in_time() if indexes else ():
+        if not indexes:
+            return
+        for step in self._steps_in_time():
             if step.kind == "start":
                 committed[step.node] = 0
                 continue
@@ -186,7 +190,9 @@ class Subject:
     def _take_differences(self, failing: Step) -> bool:
         """Take the entries at which an assertion's logs differ, and the steps that store or remove them."""
         assertion = self._execution.assertion
-        for entry in assertion.first_differences() if assertion else ():
+        if not assertion:
+            return bool(self._of_entries)
+        for entry in assertion.first_differences():
             first: dict[NodeId, int] = {}
             removals = []
             for step in self._execution.steps[: failing.index + 1]:
@@ -228,14 +234,18 @@ class Subject:
         balance: dict[str, int] = {}
         for step in self._execution.steps:
             stored = [key for change in step.changes for key in keys_of(change)[:1]]
-            for name, value in _numbers(step.received.message) if step.received and stored else ():
+            if not step.received or not stored:
+                continue
+            for name, value in _numbers(step.received.message):
                 balance[name] = balance.get(name, 0) + (1 if value in stored else -2)
         return {name for name, count in balance.items() if count > 0}
 
     def _carriers(self) -> list[int]:
         """The last operations that have changed the subject's key or slot."""
+        if not self.key and not self._is_field_a_key:
+            return []
         found: dict[int, None] = {}
-        for step in self._execution.steps[: self.end + 1] if self.key or self._is_field_a_key else ():
+        for step in self._execution.steps[: self.end + 1]:
             if step.writes or any(map(self.has_change, step.changes)):
                 sends = [send for send in _messages(step) if self._carries(send.message)]
                 found |= dict.fromkeys(index for send in sends for index in sorted(self.work.of(send)))

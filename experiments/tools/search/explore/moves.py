@@ -69,5 +69,7 @@ def steps_of(
                 yield OrderStep("sync", node)
             case "restart":
                 yield from (OrderStep("crash", node), OrderStep("start", node))
-        for receiver, given in move.transition.sent if move.transition is not None else ():
+        if move.transition is None:
+            continue
+        for receiver, given in move.transition.sent:
             flying[receiver, given].append(next_delivery(counts, receiver, inputs[given]))

@@ -343,8 +343,10 @@ def _passes(lone: LoneNode, given: Input, *, now_ns: int, between: Callable[[Act
 
 def _servers_with(setup: Setup, invariant: str) -> frozenset[NodeId]:
     """The servers whose actors override this method. `made_for` decides an actor's class."""
+    if not setup.checked:
+        return frozenset()
     servers: set[NodeId] = set()
-    for server in setup.topology.servers if setup.checked else ():
+    for server in setup.topology.servers:
         lone = LoneNode(setup, server)
         with suppress(Exception), exits_as_errors():  # the first transition fails too
             lone.take(Input("start"), 0)

@@ -171,8 +171,10 @@ def _service_of(swarm: Swarm, mutant: str) -> str:
 
 def idle_in(target: HuntTarget) -> str | None:
     """If the mutant has no effect in any drawn run, a message with the setting that it needs; else None."""
+    if target.mutant is None:
+        return None
     reason = None
-    for seed in range(SAMPLED_DOCUMENTS if target.mutant is not None else 0):
+    for seed in range(SAMPLED_DOCUMENTS):
         reason = idle_mutant(file_model().model_validate(draw_document(target.swarm, seed, calm=has_calm(target))))
         if reason is None:
             return None

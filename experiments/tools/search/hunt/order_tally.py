@@ -64,7 +64,9 @@ class OrderTally(msgspec.Struct, kw_only=True):
         self.watched += tried is not None
         tried = tried or SeedOrders()
         for number, states in enumerate(tried.states, self.orders + 1):
-            for state in states if tried.shows_states and len(self.states) < MOST_STATES else ():
+            if not tried.shows_states or len(self.states) >= MOST_STATES:
+                continue
+            for state in states:
                 self.states.setdefault(state, number)
         self.orders += tried.count
         self.steps += tried.steps

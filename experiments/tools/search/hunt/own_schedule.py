@@ -58,8 +58,10 @@ def _steps(chaos: Any) -> list[dict[str, Any]]:
 
 def _end_before_calm(steps: list[dict[str, Any]], space: SearchSpace) -> None:
     """A file with `hunt.calm` counts on that time without new faults; a correct system may fail without it."""
+    if not space.calm_ns:
+        return
     end_ns = space.duration_ns - space.calm_ns
-    for step in filter(_recurs_to_the_end, steps if space.calm_ns else ()):
+    for step in filter(_recurs_to_the_end, steps):
         if begins_ns(step) < end_ns:
             step["end"] = duration_text(end_ns)
 
@@ -75,8 +77,9 @@ def _varied(space: SearchSpace, seed: int) -> dict[str, Any] | None:
         _move(timed, stream(seed, "hunt", "own schedule"))
     chaos = chaos | {"steps": steps, "mixes": []} if isinstance(chaos, dict) else steps
     document = copy.deepcopy(pasted(space.base)) | {"seed": seed, "chaos": chaos}
-    for settings in system_settings(document) if space.system_kind.has_containers else ():
-        settings.setdefault(SYNC_AT_START, True)  # see `young_cluster.py`
+    if space.system_kind.has_containers:
+        for settings in system_settings(document):
+            settings.setdefault(SYNC_AT_START, True)  # see `young_cluster.py`
     with suppress(InvalidFile):
         if space.is_simulated:
             plan_of(document)

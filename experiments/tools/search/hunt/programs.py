@@ -68,14 +68,15 @@ def draw_load(space: SearchSpace, document: dict[str, Any], seed: int) -> int:
         duration_ns = min(duration_ns, rng.choice(DURATIONS_S) * SECOND)
         document["duration"] = duration_text(duration_ns)
     workload = document.get("workload")
-    for name in [key for key in workload if key not in BESIDE] if isinstance(workload, dict) else ():
-        if "use" in document["workload"]:
-            break
-        settings = document["workload"][name] = document["workload"][name] or {}
-        if is_free(f"workload.{name}.clients"):
-            settings["clients"] = servers * rng.choice(CLIENTS_PER_SERVER)
-        if is_free(f"workload.{name}.rate") and "phases" not in settings:
-            settings["rate"] = f"{rng.choice(_rates(settings.get('rate'), duration_ns, servers))}/s"
+    if isinstance(workload, dict):
+        for name in [key for key in workload if key not in BESIDE]:
+            if "use" in document["workload"]:
+                break
+            settings = document["workload"][name] = document["workload"][name] or {}
+            if is_free(f"workload.{name}.clients"):
+                settings["clients"] = servers * rng.choice(CLIENTS_PER_SERVER)
+            if is_free(f"workload.{name}.rate") and "phases" not in settings:
+                settings["rate"] = f"{rng.choice(_rates(settings.get('rate'), duration_ns, servers))}/s"
     if is_free("cluster.latency") and is_free("cluster.inside_region"):
         _draw_latency(document.setdefault("cluster", {}), rng)
     return duration_ns

@@ -47,12 +47,13 @@ def tried_in_real_time(finding: Finding, effort: Effort, store: Path) -> Finding
     has_failpoint = any(isinstance(step.during, DuringCall) for step in every_step(plan_of(document).chaos))
     why_not, is_tried = AT_A_CALL if has_failpoint else "--reruns is 0", bool(effort.reruns) and not has_failpoint
     longer = _with_margin(document, finding.violation) if is_tried and finding.shrink_runs else None
-    for attempt in _attempts(in_real_time(longer or document), effort, store) if is_tried else ():
-        if attempt.lost or finding.violation in attempt.unknown:
-            why_not = attempt.lost or attempt.unknown[finding.violation]
-            continue
-        failed_again = finding.failed_again + (finding.violation in attempt.violated)
-        finding = replace(finding, reruns=finding.reruns + 1, failed_again=failed_again)
+    if is_tried:
+        for attempt in _attempts(in_real_time(longer or document), effort, store):
+            if attempt.lost or finding.violation in attempt.unknown:
+                why_not = attempt.lost or attempt.unknown[finding.violation]
+                continue
+            failed_again = finding.failed_again + (finding.violation in attempt.violated)
+            finding = replace(finding, reruns=finding.reruns + 1, failed_again=failed_again)
     note = _note(finding, why_not, is_longer=longer is not None)
     header = header_of(path.read_text("utf-8")) or Header()
     write_finding(path, replace(header, notes=(*header.notes, *textwrap.wrap(note, WIDTH), "")), document)

@@ -315,7 +315,9 @@ def _too_large_together(tree: Tree, space: SearchSpace) -> list[Problem]:
 
 def _check_themes(tree: Tree, space: SearchSpace) -> None:
     """Raise InvalidFile if an adversary that the file names is unknown or would have no effect."""
-    clusters = [server_names(_varied(space, seed)) for seed in range(SAMPLED_SEEDS if space.themes else 0)]
+    if not space.themes:
+        return
+    clusters = [server_names(_varied(space, seed)) for seed in range(SAMPLED_SEEDS)]
     for index, names in enumerate(space.themes):
         for name in names:
             if (problem := problem_of(name, space, clusters)) is not None:

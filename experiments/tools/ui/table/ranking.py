@@ -94,7 +94,9 @@ def best_value(rows: Sequence[Row], metric: str, doubts: dict[str, str]) -> floa
     counted = [row for row in rows if row.first.folder not in doubts]
     values = [row.value(metric) for row in counted]
     distinct = sorted({value for value in values if value is not None}, reverse=better == "higher")
-    for best in distinct if len(distinct) > 1 else ():
+    if len(distinct) <= 1:
+        return None
+    for best in distinct:
         if any(not row.is_bound(metric) for row, value in zip(counted, values, strict=True) if value == best):
             return best
     return None

@@ -117,7 +117,9 @@ def plain_cluster(best: Best) -> None:
 
 def plain_system(best: Best) -> None:
     """Reset the system's settings to their defaults, all at once or one by one, unless they must stay."""
-    for party in () if _keeps_settings(best) else list(services_in(best.document)):
+    if _keeps_settings(best):
+        return
+    for party in list(services_in(best.document)):
         for name in party.system:
             if isinstance(at(best.document, (*party.path, name)), dict):
                 _drop_keys(best, (*party.path, name), kept=("mutant",))

@@ -56,8 +56,9 @@ def simpler_steps(steps: list[dict[str, Any]]) -> Iterator[list[dict[str, Any]]]
     for index, step in enumerate(steps):
         name = fault_of(step)
         settings = step.get(name) if name else None
-        for key in settings if isinstance(settings, dict) else ():
-            yield without(steps, (index, str(name), key))
+        if isinstance(settings, dict):
+            for key in settings:
+                yield without(steps, (index, str(name), key))
         for key in step:
             if key in WHEN and key != "at":
                 yield without(steps, (index, key))

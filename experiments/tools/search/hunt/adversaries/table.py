@@ -180,7 +180,9 @@ def reorganise(scene: AdversaryContext) -> Iterator[Step]:
         for number in range(round(log_uniform(scene.rng, 1, max(1, scene.safety_ns // every_ns - 1)))):
             yield {"at": duration_text((number + 1) * every_ns), **scene.choice(kinds).step, "allow_empty": True}
         return
-    for kind in [scene.choice(kinds) for _ in range(scene.rng.choice((1, 1, 2)))] if kinds else ():
+    if not kinds:
+        return
+    for kind in [scene.choice(kinds) for _ in range(scene.rng.choice((1, 1, 2)))]:
         every_ns = scene.time_ns(50 * MS, 250 * MS)
         times = {"every": duration_text(every_ns), "count": max(1, scene.safety_ns // every_ns - 1)}
         yield {**times, **kind.step, "allow_empty": True}
