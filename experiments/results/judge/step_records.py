@@ -11,6 +11,7 @@ least once, so the run's end may cut off its last round. A step that chance deci
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from msgspec.structs import asdict, replace
@@ -21,7 +22,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import system_in_plan, workloads_of
-from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.fault_hits import Hit
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.results.judge.built_in_steps import has_built_in_steps
@@ -38,6 +39,8 @@ from splitbrain.experiments.results.judge.shortfalls import (
 from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.text.plurals import counted
 
+NO_TURN = ("chance", "unseen")  # the causes of skips which say that a step's turn did not come
+
 
 class Written(NamedTuple):
     """A step with what the blocks around it add."""
@@ -50,6 +53,14 @@ class Written(NamedTuple):
     is_by_chance: bool
 
     @property
+    def key(self) -> str:
+        return self.keys[-1]
+
+    @property
+    def top_key(self) -> str:
+        return self.keys[0]
+
+    @property
     def is_optional(self) -> bool:
         return self.is_by_chance or self.step.allow_empty
 
@@ -60,8 +71,28 @@ class Written(NamedTuple):
     @property
     def rounds(self) -> int | None:
         """How often `top` must begin; None if the run decides. Beside `random` or `end`, a count is a maximum."""
-        top = self.top
-        return 1 if top.at_ns is not None else top.count if not top.between_ns and top.end_ns is None else None
+        if self.top.at_ns is not None:
+            return 1
+        if self.top.between_ns or self.top.end_ns is not None:
+            return None
+        return self.top.count
+
+    @property
+    def due(self) -> int:
+        """How many turns it must have at least."""
+        return 1 if self.is_by_chance else self.repeats * (self.rounds or 1)
+
+
+@dataclass
+class Turns:
+    """What a run has recorded of one step."""
+
+    injections: list[Shortfall | None] = field(default_factory=list)  # None if there is nothing to say of one
+    skips: list[FaultSkipped] = field(default_factory=list)
+
+    @property
+    def was_injected(self) -> bool:
+        return any(remark is None or remark.outcome == "injected" for remark in self.injections)
 
 
 def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
@@ -70,35 +101,43 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     recording = before_final_wait(recording)
     if not all(fault.key for fault in recording.faults) or not all(skip.cause for skip in recording.skipped):
         return released_records(plan, recording)
-    faults: dict[str, list[FaultRecord]] = defaultdict(list)
-    skips: dict[str, list[FaultSkipped]] = defaultdict(list)
-    for fault in recording.faults:
-        faults[fault.key].append(fault)
-    for skip in recording.skipped:
-        skips[skip.key].append(skip)
-    steps = {written.keys[-1]: written for written in _written(plan) if written.step.fault}
-    settings = {key: _settings(written.step) for key, written in steps.items() if faults[key]}
-    shortfalls, design, records = of_injections(plan, recording, hits, settings, stuck=stuck), _design(plan), []
-    missed = {number for number, found in shortfalls.items() if found.outcome != "injected"}
-    injected_tops = {steps[key].keys[0] for key in steps for fault in faults[key] if fault.number not in missed}
-    remedies = role_remedies(plan, recording)
+    steps = {written.key: written for written in _written(plan) if written.step.fault}
+    begun = {fault.key for fault in recording.faults}
+    settings = {key: _settings(written.step) for key, written in steps.items() if key in begun}
+    turns = _turns_by_key(recording, of_injections(plan, recording, hits, settings, stuck=stuck))
     awaited = _awaited_by_steps(plan, recording, settings, stuck) if stuck else {}
+    injected_tops = {written.top_key for written in steps.values() if turns[written.key].was_injected}
+    remedies, design = role_remedies(plan, recording), _design(plan)
+    records = []
     for key, written in steps.items():
-        injections = [shortfalls.get(fault.number) for fault in faults[key]]
-        may_skip = written.is_at_random_times and written.keys[0] in injected_tops
-        unreached = _unreached(written, skips, plan, recording, awaited=awaited.get(key))
-        record = _record(written, injections, skips[key], unreached, may_skip=may_skip)
-        if remedy := remedies.get(written.keys[0]) or remedies.get(key):
-            record = replace(record, remedy=remedy)
-        if record.remedy == ALLOW and has_built_in_steps(plan):
-            record = replace(record, remedy="")
+        unreached = _unreached(written, turns, plan, recording, awaited=awaited.get(key))
+        may_skip = written.is_at_random_times and written.top_key in injected_tops
+        record = _record(written, turns[key], unreached, may_skip=may_skip)
+        record = replace(record, remedy=_remedy(record, written, remedies, plan))
         records.append(_unless_harmless(record, written.step, settings.get(key, {}), design))
     return tuple(records)
 
 
+def _turns_by_key(recording: Recording, remarks: Mapping[int, Shortfall]) -> defaultdict[str, Turns]:
+    """`remarks` are by the number of an injection."""
+    turns: defaultdict[str, Turns] = defaultdict(Turns)
+    for fault in recording.faults:
+        turns[fault.key].injections.append(remarks.get(fault.number))
+    for skip in recording.skipped:
+        turns[skip.key].skips.append(skip)
+    return turns
+
+
+def _remedy(record: StepRecord, written: Written, of_roles: Mapping[str, str], plan: Plan) -> str:
+    remedy = of_roles.get(written.top_key) or of_roles.get(written.key) or record.remedy
+    if remedy == ALLOW and has_built_in_steps(plan):  # the user can't edit those
+        return ""
+    return remedy
+
+
 def places_by_key(plan: Plan) -> dict[str, str]:
     """For the key of each step, its `place` in a record."""
-    return {written.keys[-1]: written.place for written in _written(plan)}
+    return {written.key: written.place for written in _written(plan)}
 
 
 def role_remedies(plan: Plan, recording: Recording) -> dict[str, str]:
@@ -108,7 +147,7 @@ def role_remedies(plan: Plan, recording: Recording) -> dict[str, str]:
         return {}
     from splitbrain.experiments.results.judge.client_advice import role_remedy  # lazy: few runs have real servers
 
-    steps = {written.keys[-1]: written.step for written in _written(plan) if written.keys[-1] in skipped}
+    steps = {written.key: written.step for written in _written(plan) if written.key in skipped}
     return {key: remedy for key, step in steps.items() if (remedy := role_remedy(step, plan, recording))}
 
 
@@ -121,42 +160,52 @@ def released_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]
         record = StepRecord(place="", fault=skip.fault, injected=0, is_optional=is_optional)
         records.append(replace(record, **of_skip(skip)._asdict()))
     named = {fault.fault for fault in recording.faults} | {skip.fault for skip in recording.skipped}
-    unnamed = (written for written in steps if written.step.fault and written.step.name not in named)
-    return (*records, *(_record(written, (), (), _unreached(written, {}, plan, recording)) for written in unnamed))
+    for written in steps:
+        if written.step.fault and written.step.name not in named:
+            records.append(_record(written, Turns(), _unreached(written, {}, plan, recording)))
+    return tuple(records)
 
 
-def _record(
-    written: Written,
-    injections: Sequence[Shortfall | None],
-    skips: Sequence[FaultSkipped],
-    unreached: Shortfall,
-    *,
-    may_skip: bool = False,
-) -> StepRecord:
-    """`injections` has an entry for each injection of the step: None if there is nothing to say of it."""
-    if written.rounds is None and None in injections:
-        injections = [found for found in injections if not (found and found.outcome == "never reached")]
-    refused = [of_skip(skip) for skip in skips if skip.cause not in ("chance", "unseen")]
-    remarks = [*refused, *filter(None, injections)]
-    shortfalls = sorted((found for found in remarks if found.outcome != "injected"), key=lambda found: found.at_ns or 0)
-    turns = len(injections) + len(refused)
-    due = 1 if written.is_by_chance else written.repeats * (written.rounds or 1)
+def _record(written: Written, turns: Turns, unreached: Shortfall, *, may_skip: bool = False) -> StepRecord:
+    """Count a step's turns, and say what went wrong first.
+
+    Args:
+        unreached: the reason to give if it had too few turns.
+        may_skip: whether it is excused for the turns that it missed.
+    """
+    injections = _without_cut_off_rounds(written, turns.injections)
+    refusals = [of_skip(skip) for skip in turns.skips if skip.cause not in NO_TURN]
+    count = len(injections) + len(refusals)
+    remarks = [*refusals, *filter(None, injections)]
+    shortfalls = [remark for remark in remarks if remark.outcome != "injected"]
     is_excused = written.step.allow_empty or may_skip or (written.is_by_chance and not shortfalls)
     record = StepRecord(
         place=written.place,
         fault=written.step.name,
-        written=max(due, turns),
-        injected=turns - len(shortfalls),
-        is_optional=is_excused and not any(skip.error for skip in skips),
+        written=max(written.due, count),
+        injected=count - len(shortfalls),
+        is_optional=is_excused and not any(skip.error for skip in turns.skips),
     )
-    if turns < due:
-        shortfalls.append(unreached)
-    return replace(record, **(shortfalls or remarks)[0]._asdict()) if shortfalls or remarks else record
+    if shortfalls:
+        earliest = min(shortfalls, key=lambda shortfall: shortfall.at_ns or 0)
+        return replace(record, **earliest._asdict())
+    if count < written.due:
+        return replace(record, **unreached._asdict())
+    if remarks:
+        return replace(record, **remarks[0]._asdict())
+    return record
+
+
+def _without_cut_off_rounds(written: Written, injections: list[Shortfall | None]) -> list[Shortfall | None]:
+    """If the run decides the number of rounds and one was whole, those that its end has cut off don't count."""
+    if written.rounds is not None or None not in injections:
+        return injections
+    return [remark for remark in injections if remark is None or remark.outcome != "never reached"]
 
 
 def _unreached(
     written: Written,
-    skips: Mapping[str, Sequence[FaultSkipped]],
+    turns: Mapping[str, Turns],
     plan: Plan,
     recording: Recording,
     *,
@@ -167,8 +216,8 @@ def _unreached(
     if why := failed_start(recording):
         return Shortfall("never reached", at_ns, why)
     for key in ("", *written.keys):
-        for skip in skips.get(key, ()):
-            if skip.cause in ("chance", "unseen"):
+        for skip in turns.get(key, Turns()).skips:
+            if skip.cause in NO_TURN:
                 return of_skip(skip)
     if any(of_kinds(recording.events, RunStopped)):
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
@@ -184,7 +233,7 @@ def _unreached(
 
 def _awaited_by_steps(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> dict[str, Stuck]:
     """By key, the stuck servers for which a step waited at the run's end, itself or behind other steps."""
-    steps = {written.keys[-1]: written for written in _written(plan)}
+    steps = {written.key: written for written in _written(plan)}
     awaited: dict[str, Stuck] = {}
     for fault in recording.faults:
         is_unfinished = recording.fault_end_ns(fault) >= recording.asked_until_ns
@@ -195,6 +244,12 @@ def _awaited_by_steps(plan: Plan, recording: Recording, settings: SettingsByKey,
         is_due = written.step.at_ns is not None and written.step.at_ns < plan.duration_ns
         if is_due and written.step.fault and key not in begun:  # a fault may wait until no server is starting
             awaited[key] = {node: what for node, what in stuck.items() if what == NOT_BACK}
+    return _with_steps_behind(awaited, steps)
+
+
+def _with_steps_behind(directly: Mapping[str, Stuck], steps: Mapping[str, Written]) -> dict[str, Stuck]:
+    """Add the steps that wait for a waiting step, each with the servers that hold up that one."""
+    awaited = dict(directly)
     unvisited = [key for key in awaited if awaited[key]]
     while unvisited:
         held = unvisited.pop()
@@ -210,9 +265,12 @@ def _waits_for(written: Written, other: Written, steps: Mapping[str, Written]) -
     if other.step.label in names_in(written.top.after):
         return True
     shared = [key for key in written.keys if key in other.keys]
-    if not shared or shared[-1] == other.keys[-1]:
+    if not shared:
         return False
-    return shared[-1] == written.keys[-1] or not steps[shared[-1]].step.together
+    innermost = shared[-1]
+    if innermost == other.key:  # it is inside the other
+        return False
+    return innermost == written.key or not steps[innermost].step.together
 
 
 def _settings(step: Step) -> dict[str, Any]:
@@ -221,7 +279,11 @@ def _settings(step: Step) -> dict[str, Any]:
 
 
 def _unless_harmless(record: StepRecord, step: Step, settings: Mapping[str, Any], design: Design) -> StepRecord:
-    if not (settings and record.injected) or (harmless := why_harmless(step.name, settings, design)) is None:
+    """The record, or one that says why the injected fault could not hurt this design."""
+    if not settings or not record.injected:
+        return record
+    harmless = why_harmless(step.name, settings, design)
+    if harmless is None:
         return record
     shortfall = Shortfall("unable to hurt", step.at_ns, harmless.why, harmless.remedy)
     return replace(record, is_optional=step.allow_empty, **shortfall._asdict())
