@@ -40,7 +40,7 @@ def test_it_starts_in_the_state_of_the_simulator(tmp_path, seed):
         messages = {sent.delivery: sent.message for sent in run.order.pending()}
         nodes = [(node.deadlines(), len(node.disk.unsynced())) for _, node in sorted(run.loop.nodes.items())]
     space = LocalTimeSpace(target._replace(prefix=prefix), stalls=False)
-    states = [space.transitions.locals[local] for local in space.first()[0]]
+    states = [space.transitions.locals[local] for local in space.first().locals]
     space.transitions.kept.end()
     assert [(state.deadlines_ns, state.unsynced) for state in states] == nodes
     assert {step: space.transitions.inputs[sent.given].what for step, sent in space._start.flying.items()} == messages

@@ -6,6 +6,8 @@ the target has exact time.
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.tools.search.explore.moves import Move
 from splitbrain.experiments.tools.search.explore.space import Space, State, Successor
@@ -15,25 +17,25 @@ class FixedTimeSpace(Space):
     """A state's time is its clock, in ns."""
 
     def _take(self, action: str, state: State, node: NodeId, given: int) -> Iterator[Successor]:
-        locals_, flying, history, now_ns, left = state
+        local, now_ns = state.locals[node], state.time
         if action == "restart":  # it takes the time of a second step
             now_ns += self._pace.step_ns
         elif action == "timer":
-            deadlines_ns = self.transitions.locals[locals_[node]].deadlines_ns
+            deadlines_ns = self.transitions.locals[local].deadlines_ns
             due_ns = deadlines_ns[self.transitions.inputs[given].what]
             if due_ns > self.target.longest_ns or (due_ns > min(deadlines_ns.values()) and not self._any_timer):
                 return
             now_ns = max(now_ns, due_ns)
-        for transition in self.transitions.of(node, locals_[node], given, now_ns):
-            for _, after in self._after((locals_, flying, history, now_ns, left), node, transition):
+        for transition in self.transitions.of(node, local, given, now_ns):
+            for _, after in self._after(replace(state, time=now_ns), node, transition):
                 yield Move(action, node, given, transition), after
 
     def first(self) -> State | None:
         state = super().first()
-        return state and (*state[:3], self._pace.start_ns, state[4])
+        return state and replace(state, time=self._pace.start_ns)
 
     def moves(self, state: State) -> Iterator[Successor]:
-        return super().moves((*state[:3], state[3] + self._pace.step_ns, state[4]))
+        return super().moves(replace(state, time=state.time + self._pace.step_ns))
 
     def _overdue(self, local: int, time: int) -> frozenset[str]:
         """If steps take no time, a timer that is just due may fire after the message."""

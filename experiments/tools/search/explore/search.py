@@ -4,6 +4,8 @@ import time
 from collections.abc import Callable
 from typing import Literal, NamedTuple, TypeAlias
 
+from msgspec.structs import replace
+
 from splitbrain.cluster.fabric import SharedState
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -127,8 +129,8 @@ class Search:
 
     def _is_known_with_more_stalls(self, state: State) -> bool:
         """Most stalls change nothing in the end, and the state without the stall has the same futures and more."""
-        left = state[4]
-        return self.space.stalls and (*state[:4], left._replace(stalls=left.stalls + 1)) in self.parents
+        left = state.left
+        return self.space.stalls and replace(state, left=replace(left, stalls=left.stalls + 1)) in self.parents
 
     def _check_state(self) -> None:
         known, shared = self.space.target.shared, self.space.transitions.hidden.classes.shared()

@@ -1,7 +1,5 @@
 """The states of a whole cluster, and the steps between them, by the rules of `cluster/sim/order.py`.
 
-A state has the nodes' states, the messages in flight, the history, the time, and what is left of each bound.
-
 A node takes its timers in the order of their deadlines, and a message waits for those that were overdue when it was
 sent, unless any timer may fire. How time passes is up to the subclasses, in `symbolic_space.py` and `fixed_space.py`.
 
@@ -23,9 +21,10 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from functools import cache
 from itertools import chain, groupby, product
-from typing import NamedTuple, TypeAlias
+from typing import TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
 from splitbrain.actors.client import StartOperation
 from splitbrain.actors.message import NodeId
@@ -41,7 +40,7 @@ from splitbrain.experiments.tools.search.explore.transitions import Numbered, Tr
 from splitbrain.experiments.tools.search.explore.zone import Guard, Pace
 
 
-class Left(NamedTuple):
+class Left(msgspec.Struct, frozen=True, gc=False):
     """How many more steps of each kind an order may have."""
 
     requests: int
@@ -60,8 +59,16 @@ class Envelope(msgspec.Struct, frozen=True, gc=False):
     waits_for: frozenset[str]  # timers of the receiver
 
 
-State: TypeAlias = tuple[tuple[int, ...], tuple[int, ...], tuple[int, int], int, Left]
-"""(the state of each node, the sorted envelopes, (the history, the history variables), the time, what is left)."""
+class State(msgspec.Struct, frozen=True, gc=False):
+    """The state of the whole cluster. Its parts are numbered, so that it is small and quick to hash."""
+
+    locals: tuple[int, ...]  # the state of each node, in `Transitions.locals`
+    flying: tuple[int, ...]  # the envelopes, sorted by their queues
+    history: int  # in `Space.histories`
+    variables: int  # the history variables of the invariants
+    time: int  # each subclass of `Space` says what it means
+    left: Left
+
 
 Successor: TypeAlias = tuple[Move, State | None]
 
@@ -131,7 +138,7 @@ class Space(ABC):
         if (checked := self._checked_start()) is None:
             return None
         locals_, variables = checked
-        return locals_, tuple(sorted(flying, key=self._queue_of)), (history, variables), 0, left
+        return State(locals_, tuple(sorted(flying, key=self._queue_of)), history, variables, time=0, left=left)
 
     def _checked_start(self) -> tuple[tuple[int, ...], int] | None:
         """The nodes' states and the history variables after the invariants of the start; None if one is broken."""
@@ -153,63 +160,67 @@ class Space(ABC):
     def moves(self, state: State) -> Iterator[Successor]:
         """Each possible step, with the state that it leads to. Raises NeedsNumbers and BadRequest."""
         yield from self._message_moves(state)
-        if state[4].duplicates:
+        if state.left.duplicates:
             yield from self._repeat_moves(state)
-        if state[4].losses and self.target.is_in_order:
+        if state.left.losses and self.target.is_in_order:
             yield from self._reset_moves(state)
-        if state[4].requests:
+        if state.left.requests:
             yield from self._request_moves(state)
-        if state[4].crashes:
+        if state.left.crashes:
             yield from self._crash_moves(state)
-        if state[4].stalls < self.target.bounds.stalls or self.target.prefix.steps:
+        if state.left.stalls < self.target.bounds.stalls or self.target.prefix.steps:
             yield from self._sync_moves(state)
         yield from self._timer_moves(state)
 
     def _message_moves(self, state: State) -> Iterator[Successor]:
-        locals_, flying, history, time, left = state
+        """The first message of each queue may arrive, arrive and stay in flight, or be lost."""
+        flying, left = state.flying, state.left
         queues = flying if self._queue_of is None else tuple(map(self._queue_of, flying))
         for index, number in enumerate(flying):
             if index and queues[index - 1] == queues[index]:
                 continue
-            envelope, rest = self._envelopes[number], flying[:index] + flying[index + 1 :]
+            envelope = self._envelopes[number]
             node, given = envelope.receiver, envelope.given
+            without = replace(state, flying=flying[:index] + flying[index + 1 :])
             if not envelope.waits_for:
-                arrived, has_effect = (locals_, rest, history, time, left), False
-                for successor in self._take("deliver", arrived, node, given):
-                    if self._takes_all or successor[1] != arrived:
+                has_effect = False
+                for move, after in self._take("deliver", without, node, given):
+                    if self._takes_all or after != without:
                         has_effect = True
-                        yield successor
+                        yield move, after
                 if left.duplicates and has_effect:
-                    fewer = left._replace(duplicates=left.duplicates - 1)
-                    yield from self._take("duplicate", (*state[:4], fewer), node, given)
+                    spent = replace(state, left=replace(left, duplicates=left.duplicates - 1))
+                    yield from self._take("duplicate", spent, node, given)
             if left.losses and not self.target.is_in_order:
-                yield Move("drop", node, given), (locals_, rest, history, time, left._replace(losses=left.losses - 1))
+                yield Move("drop", node, given), replace(without, left=replace(left, losses=left.losses - 1))
 
     def _repeat_moves(self, state: State) -> Iterator[Successor]:
-        spent = (*state[:4], state[4]._replace(duplicates=state[4].duplicates - 1))
+        """A message that arrived in the prefix may arrive again."""
+        spent = replace(state, left=replace(state.left, duplicates=state.left.duplicates - 1))
         for node, given in self._start.arrived:
-            yield from (successor for successor in self._take("repeat", spent, node, given) if successor[1] != spent)
+            for move, after in self._take("repeat", spent, node, given):
+                if after != spent:
+                    yield move, after
 
     def _reset_moves(self, state: State) -> Iterator[Successor]:
-        spent = (*state[:4], state[4]._replace(losses=state[4].losses - 1))
+        spent = replace(state, left=replace(state.left, losses=state.left.losses - 1))
         for (_, receiver), indexes in self._links(state):
             for kept in range(len(indexes)):
                 lost, after = self._without(spent, indexes[kept:])
                 yield Move("reset", receiver, self._input("reset", None), lost=lost), after
 
     def _request_moves(self, state: State) -> Iterator[Successor]:
-        locals_, _, _, time, left = state
-        fewer = left._replace(requests=left.requests - 1)
-        for client, given in self._requests[fewer.requests]:
-            if not self._overdue(locals_[client], time):
-                yield from self._take("request", (*state[:4], fewer), client, given)
+        spent = replace(state, left=replace(state.left, requests=state.left.requests - 1))
+        for client, given in self._requests[spent.left.requests]:
+            if not self._overdue(state.locals[client], state.time):
+                yield from self._take("request", spent, client, given)
 
     def _crash_moves(self, state: State) -> Iterator[Successor]:
-        locals_, left = state[0], state[4]
-        spent = (*state[:4], left._replace(crashes=left.crashes - 1))
+        spent = replace(state, left=replace(state.left, crashes=state.left.crashes - 1))
         for server in self.target.crashing:
-            local = self.transitions.locals[locals_[server]]
-            for kept in range(local.unsynced + 1 if local.holds_own_message else 1):
+            local = self.transitions.locals[state.locals[server]]
+            most_kept = local.unsynced if local.holds_own_message else 0  # of its unsynced records
+            for kept in range(most_kept + 1):
                 for lost, before in self._crash_losses(spent, server):
                     for move, after in self._take("restart", before, server, self._input("restart", kept)):
                         yield move._replace(lost=lost), after
@@ -233,16 +244,16 @@ class Space(ABC):
 
     def _links(self, state: State) -> Iterator[tuple[tuple[NodeId, NodeId], list[int]]]:
         """Each ordered link with the indexes of its envelopes, the oldest first."""
-        for link, indexes in groupby(range(len(state[1])), lambda index: self._link_of(state[1][index])):
+        for link, indexes in groupby(range(len(state.flying)), lambda index: self._link_of(state.flying[index])):
             yield link, list(indexes)
 
     def _without(self, state: State, indexes: list[int]) -> tuple[Lost, State]:
-        lost = (self._envelopes[state[1][index]] for index in indexes)
-        rest = tuple(number for index, number in enumerate(state[1]) if index not in indexes)
-        return tuple((envelope.receiver, envelope.given) for envelope in lost), (state[0], rest, *state[2:])
+        lost = (self._envelopes[state.flying[index]] for index in indexes)
+        rest = tuple(number for index, number in enumerate(state.flying) if index not in indexes)
+        return tuple((envelope.receiver, envelope.given) for envelope in lost), replace(state, flying=rest)
 
     def _sync_moves(self, state: State) -> Iterator[Successor]:
-        for node, number in enumerate(state[0]):
+        for node, number in enumerate(state.locals):
             local = self.transitions.locals[number]
             if local.unsynced:
                 yield from self._take("sync", state, node, self._input("sync", None))
@@ -251,49 +262,53 @@ class Space(ABC):
 
     def _timer_moves(self, state: State) -> Iterator[Successor]:
         """A timer without a delay belongs to the step that set it, and does not count."""
-        left = state[4]
-        for node, number in enumerate(state[0]):
+        left = state.left
+        for node, number in enumerate(state.locals):
             local = self.transitions.locals[number]
             for name in local.deadlines_ns:
-                if left.timers or name in local.immediate:
-                    fewer = left if name in local.immediate else left._replace(timers=left.timers - 1)
-                    yield from self._take("timer", (*state[:4], fewer), node, self._input("timer", name))
+                if name in local.immediate:
+                    yield from self._take("timer", state, node, self._input("timer", name))
+                elif left.timers:
+                    spent = replace(state, left=replace(left, timers=left.timers - 1))
+                    yield from self._take("timer", spent, node, self._input("timer", name))
 
     def _after(
         self, state: State, node: NodeId, transition: Transition
     ) -> list[tuple[tuple[Guard, ...], State | None]]:
         """The state after a transition, with the time unchanged. Invariants that compare times give several."""
-        locals_, flying, (history, variables), time, left = state
+        left, history, flying = state.left, state.history, state.flying
         if transition.stalls:
             if not left.stalls:
                 return []
-            left = left._replace(stalls=left.stalls - 1)
+            left = replace(left, stalls=left.stalls - 1)
         if transition.fails:
             return [((), None)]
-        locals_ = (*locals_[:node], transition.local, *locals_[node + 1 :])
+        locals_ = (*state.locals[:node], transition.local, *state.locals[node + 1 :])
         if transition.events:
             history = self.histories.after(history, transition.events)
             if history in self.histories.invalid:
                 return [((), None)]
+        if transition.changed_timers:
+            flying = self._without_waits(flying, node, transition.changed_timers)
         if transition.changed_timers or transition.sent:
-            flying = self._in_flight(flying, node, transition, locals_=locals_, time=time)
+            sent = self._envelopes_of(transition, locals_, state.time)
+            flying = tuple(sorted((*flying, *sent), key=self._queue_of))
+        after = State(locals_, flying, history, state.variables, state.time, left)
         if node not in self.transitions.read_by_invariants:
-            return [((), (locals_, flying, (history, variables), time, left))]
+            return [((), after)]
         return [
-            (guards, after and (after.applied_to(locals_), flying, (history, after.variables), time, left))
-            for guards, after in self._invariants.after(node, transition, locals_, variables)
+            (guards, checked and replace(after, locals=checked.applied_to(locals_), variables=checked.variables))
+            for guards, checked in self._invariants.after(node, transition, locals_, state.variables)
         ]
 
-    def _in_flight(
-        self, flying: tuple[int, ...], node: NodeId, transition: Transition, *, locals_: tuple[int, ...], time: int
-    ) -> tuple[int, ...]:
-        """The envelopes after a transition: the new ones, and the old ones, which wait for no timer that it changed."""
+    def _without_waits(self, flying: tuple[int, ...], node: NodeId, timers: frozenset[str]) -> tuple[int, ...]:
+        """The envelopes, of which none waits for these timers of a node any more."""
         numbers = list(flying)
-        for index, number in enumerate(flying) if transition.changed_timers else ():
+        for index, number in enumerate(flying):
             old = self._envelopes[number]
             if old.waits_for and old.receiver == node:
-                numbers[index] = self._envelope(Envelope(node, old.given, old.waits_for - transition.changed_timers))
-        return tuple(sorted((*numbers, *self._envelopes_of(transition, locals_, time)), key=self._queue_of))
+                numbers[index] = self._envelope(Envelope(node, old.given, old.waits_for - timers))
+        return tuple(numbers)
 
     def _envelopes_of(self, transition: Transition, locals_: tuple[int, ...], time: int) -> tuple[int, ...]:
         return tuple(

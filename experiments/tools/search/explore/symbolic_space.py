@@ -2,6 +2,8 @@
 
 from collections.abc import Collection, Iterator, Sequence
 
+from msgspec.structs import replace
+
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.tools.search.explore.moves import Move
 from splitbrain.experiments.tools.search.explore.schedule import waits_ns
@@ -19,7 +21,7 @@ class LocalTimeSpace(Space):
     """
 
     def _take(self, action: str, state: State, node: NodeId, given: int) -> Iterator[Successor]:
-        for transition in self.transitions.of(node, state[0][node], given):
+        for transition in self.transitions.of(node, state.locals[node], given):
             for guards, after in self._after(state, node, transition):
                 yield Move(action, node, given, transition, guards), after
 
@@ -41,20 +43,22 @@ class GlobalTimeSpace(LocalTimeSpace):
 
     def _take(self, action: str, state: State, node: NodeId, given: int) -> Iterator[Successor]:
         sent = {SENT: ZERO if action == "repeat" else _send_time(node, given)}
-        for transition in self.transitions.of(node, state[0][node], given):
+        for transition in self.transitions.of(node, state.locals[node], given):
             timing = transition.timing
-            zone = self._pace.begin(self._zones[state[3]], timing.now, (guard.renamed(sent) for guard in timing.guards))
+            zone = self._pace.begin(
+                self._zones[state.time], timing.now, (guard.renamed(sent) for guard in timing.guards)
+            )
             if zone is None:
                 continue
             for guards, after in self._after(state, node, transition):
                 if (part := zone.where(guards)) is not None:
                     move = Move(action, node, given, transition, guards)
                     part = self._zone_after(part, state, node, transition)
-                    yield move, after and (*after[:3], self._zones.number(part, part.key()), after[4])
+                    yield move, after and replace(after, time=self._zones.number(part, part.key()))
 
     def _zone_after(self, zone: Zone, state: State, node: NodeId, transition: Transition) -> Zone:
         """The zone after a transition, without the times that nothing refers to any more."""
-        envelopes = (self._envelopes[number] for number in state[1])
+        envelopes = (self._envelopes[number] for number in state.flying)
         flying = {_send_time(envelope.receiver, envelope.given) for envelope in envelopes}
         zone = zone.only(flying | {variable for variable in zone.variables() if variable[0] >= 0})
         zone = self._pace.end(_with_sends(zone, transition, flying), transition.timing.now)
