@@ -1,7 +1,8 @@
 """The code that runs on a node: protocols, services and clients, written as state machines (actors).
 
 An actor reaches clocks, disks and other nodes only through the `Node` API, so the same code runs on the simulator and
-in real processes. Read `node.py` first.
+in real processes. Read `node.py` first. These are not Ray's actors: the Ray actor is the process that runs them, `Host`
+in `cluster/ray_fabric/hosts/host.py`.
 
 node      the `Node` API, and `Actor`, the base class with its handler tables
 service   servers whose functions are `async def`s and call one another

@@ -3,7 +3,7 @@
 Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The layers, each a subclass
 of the one before: membership_gossip, swim, phi_detector, ring, replica, taken_puts, write, region_relay, read, hints,
 anti_entropy, tombstones, ring_changes, lost_partitions, ring_commands, command_gossip, refusals, last_member,
-plain_requests, drain. docs/internals/architecture.md shows the order in which they are called.
+plain_requests, drain. docs/internals/protocols.md shows the order in which they are called.
 """
 
 from collections import Counter
