@@ -1,7 +1,8 @@
 """Makes the table of designs under scenarios from the summaries of runs.
 
 A run's downtime is that of the users who were down longest, less what the same users had in the calm run: the run of
-the same design and seed without faults.
+the same design and seed without faults. Calm runs come from two places. If a scenario has no faults, its runs are calm,
+and make the table's first row. Other calm runs were added only to be compared with: these *baselines* are in no row.
 """
 
 from collections import Counter
@@ -94,7 +95,7 @@ def table_of(designs: _RunsByDesign) -> Survival:
                 baselines[design].append(Run(plan, summary))
             elif scenario := scenario_of(plan):
                 cell_runs.append(_CellRun(scenario, design, plan, summary))
-    calm_row, failure_rows = _rows(cell_runs, list(designs), baselines)
+    calm_row, failure_rows = _rows(cell_runs, baselines)
     any_scenario_by_design = {run.design: run.scenario for run in cell_runs}
     # A scenario that only some designs lack still has a row, whose cells give the reason. JSON lists all that were left
     # out, but the line below the table needs only those that no cell explains.
@@ -111,36 +112,30 @@ def table_of(designs: _RunsByDesign) -> Survival:
     )
 
 
-def _rows(
-    cell_runs: Sequence[_CellRun], designs: Sequence[str], baselines: _RunsByDesign
-) -> tuple[Scenario | None, tuple[Scenario, ...]]:
+def _rows(cell_runs: Sequence[_CellRun], baselines: _RunsByDesign) -> tuple[Scenario | None, tuple[Scenario, ...]]:
     """The row without faults, if there is one, and the other rows in the order of the file.
 
     Args:
-        designs: the columns, in order.
-        baselines: each design's calm runs that are in no row.
+        baselines: those of every design, in the order of the columns.
     """
     in_order = sorted(cell_runs, key=lambda run: (run.scenario.row, run.plan.place))
     runs_by_scenario = _grouped_by_scenario(in_order)
-    calm_name = _calm_scenario_name(in_order)
     why_not = _reasons_for_no_run(cell_runs)
     titles = _distinct_titles({name: row_runs.plans for name, row_runs in runs_by_scenario.items()})
 
-    rows = {}
-    for name, row_runs in runs_by_scenario.items():
+    def row(name: str, calm_runs: _RunsByDesign) -> Scenario:
         outcomes = []
-        for design in designs:
-            if design not in row_runs.by_design:
-                outcome = Outcome(why_not=why_not.get((name, design), "this design has no run of that scenario"))
-            elif name == calm_name:
-                outcome = _outcome(row_runs.by_design[design], calm_runs=())
+        for design in baselines:
+            if runs_by_place := runs_by_scenario[name].by_design.get(design):
+                outcomes.append(_outcome(runs_by_place, calm_runs.get(design, ())))
             else:
-                calm_runs = [*_runs_in_calm_row(runs_by_scenario.get(calm_name), design), *baselines[design]]
-                outcome = _outcome(row_runs.by_design[design], calm_runs)
-            outcomes.append(outcome)
-        rows[name] = Scenario(name, titles[name], tuple(outcomes))
-    calm_row = rows.pop(calm_name, None)
-    return calm_row, tuple(rows.values())
+                outcomes.append(Outcome(why_not=why_not.get((name, design), "this design has no run of that scenario")))
+        return Scenario(name, titles[name], tuple(outcomes))
+
+    calm_name = _calm_scenario_name(in_order)
+    calm_runs = _calm_runs(runs_by_scenario.get(calm_name), baselines)
+    calm_row = row(calm_name, {}) if calm_name in runs_by_scenario else None  # it is compared with nothing
+    return calm_row, tuple(row(name, calm_runs) for name in runs_by_scenario if name != calm_name)
 
 
 def _grouped_by_scenario(cell_runs: Sequence[_CellRun]) -> dict[str, _RowRuns]:
@@ -164,12 +159,15 @@ def _calm_scenario_name(cell_runs: Sequence[_CellRun]) -> str:
     return ""
 
 
-def _runs_in_calm_row(calm_row: _RowRuns | None, design: str) -> list[Run]:
-    """A design's runs in the row without faults, if the table has that row."""
+def _calm_runs(calm_row: _RowRuns | None, baselines: _RunsByDesign) -> _RunsByDesign:
+    """All calm runs of each design: those in the row without faults, and then its baselines."""
     if calm_row is None:
-        return []
-    runs_by_place = calm_row.by_design.get(design, {})
-    return runs_by_place.get("", [])  # a calm scenario has no places
+        return baselines
+    calm_runs = {}
+    for design, runs in baselines.items():
+        in_row = calm_row.by_design.get(design, {}).get("", [])  # a calm scenario has no places
+        calm_runs[design] = [*in_row, *runs]
+    return calm_runs
 
 
 def _reasons_for_no_run(cell_runs: Sequence[_CellRun]) -> dict[tuple[str, str], str]:
