@@ -78,6 +78,15 @@ class Draw(NamedTuple):
     turn: "Turn | None" = None  # what its steps have hit; None before it begins
 
 
+class Behaviour(NamedTuple):
+    """What differs between releases. A plan with the defaults of an earlier one selects its behaviour here."""
+
+    draws_apart: bool = True  # the draws of one step give different servers
+    records_unseen: bool = True  # a step whose condition has never held at the run's end is recorded as skipped
+    strict_followers: bool = True  # `follower` avoids all servers that believe that they lead
+    first_voters: tuple[NodeId, ...] | None = None  # at the start; None: learners and removed servers count as down too
+
+
 class Controller(Director):
     """Executes a schedule."""
 
@@ -94,22 +103,15 @@ class Controller(Director):
         events: tuple[type[Event], ...] = (),
         final: FinalPhase | None = None,
         rotation: KeyRotation | None = None,
-        draws_apart: bool = True,
-        records_unseen: bool = True,
         roles_of: str = "",
-        first_voters: tuple[NodeId, ...] | None = None,
-        strict_followers: bool = True,
+        behaviour: Behaviour | None = None,
     ) -> None:
         """Create the controller for one run.
 
         Args:
             events: the event types of the run's nodes, if known; those that no step waits for then need not be
                 observed.
-            draws_apart: whether the draws of one step give different servers.
-            records_unseen: whether a step whose condition has never held at the run's end is recorded as skipped.
             roles_of: the service that a role without `of` means; "" for all servers.
-            first_voters: the servers that vote at the start; None: learners and removed servers count as down too.
-            strict_followers: whether `follower` avoids all servers that believe that they lead.
         """
         self._steps = keyed(steps)
         self._seed = seed
@@ -119,11 +121,8 @@ class Controller(Director):
         self._events = {event.__name__: event for event in events}
         self._final = final
         self._rotation = rotation
-        self._draws_apart = draws_apart
-        self._records_unseen = records_unseen
         self._roles_of = roles_of
-        self._first_voters = first_voters
-        self._strict_followers = strict_followers
+        self._behaviour = behaviour or Behaviour()
         self._unseen: list[tuple[str, str, str]] = []  # the name, key and condition of each step that has not yet begun
         self._agenda = Agenda()
         self._has_failed = False  # a program has failed, so the run ends without a drain or a final phase
@@ -180,7 +179,8 @@ class Controller(Director):
         self._control = control
         self._record = record
         self._view = ClusterView(control.topology, self._roles_of)
-        self._voters = None if self._first_voters is None else voters.Voters(control, self._first_voters)
+        first_voters = self._behaviour.first_voters
+        self._voters = None if first_voters is None else voters.Voters(control, first_voters)
         # Operations are most events. Unless a condition reads them, only the rotation and the final phase need them.
         may_add_steps = type(self) is not Controller
         views_all = may_add_steps or self.watches is None or any(map(awaited_events, self._steps))
@@ -233,7 +233,7 @@ class Controller(Director):
         """
         self._agenda.clear()
         self._commands.clear()
-        while self._unseen and self._records_unseen:
+        while self._unseen and self._behaviour.records_unseen:
             name, key, condition = self._unseen.pop(0)
             self._record(FaultSkipped(name, now_ns, f"never seen: {condition}", key=key, cause="unseen"))
         while self._waiting:
@@ -490,10 +490,10 @@ class Controller(Director):
             takes_down=fault.takes_down,
             max_affected=step.max_affected,
             teller=draw.teller,
-            draws_apart=self._draws_apart,
+            draws_apart=self._behaviour.draws_apart,
             voters=self._voters,
             injection=injection,
-            strict_followers=self._strict_followers,
+            strict_followers=self._behaviour.strict_followers,
             hit_by=self._hits.seen_from(draw.turn),
         )
         return resolver, rng

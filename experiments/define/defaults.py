@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 
 KEY = "defaults"  # of files and plans
 FIRST = 1  # the defaults of all releases up to 0.9.5, which recorded no number
-COUNTS_VOTERS = "chaos.controller:Controller.first_voters"  # its row in `CHANGES`
-STRICT_FOLLOWERS = "chaos.controller:Controller.strict_followers"
+COUNTS_VOTERS = "chaos.controller:Behaviour.first_voters"  # its row in `CHANGES`
+STRICT_FOLLOWERS = "chaos.controller:Behaviour.strict_followers"
 HEALS_BLOCKS = "experiments.define.plan.schedule:HEALS_BLOCKS"
 
 
@@ -186,7 +186,7 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         3,
-        "chaos.controller:Controller.records_unseen",
+        "chaos.controller:Behaviour.records_unseen",
         False,
         "a `when` or a `steady_state` that has never held when the run ends is recorded, and the result has a note",
     ),

@@ -8,7 +8,7 @@ from typing import Any, TypeAlias
 from msgspec.structs import replace
 
 from splitbrain.actors.workload import preload_of
-from splitbrain.chaos.controller import Controller
+from splitbrain.chaos.controller import Behaviour, Controller
 from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.cluster.fabric import DiskModel, FabricResult, Progress, Setup, load_fabric
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY
@@ -38,7 +38,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 
 STRICT_INVARIANTS = "cluster.fabric:Setup.strict_invariants"  # its row in `defaults.CHANGES`
 AWAITS_RESTARTS = "cluster.fabric:Setup.awaits_restarts"  # likewise
-RECORDS_UNSEEN = "chaos.controller:Controller.records_unseen"  # its row in `defaults.CHANGES`
+RECORDS_UNSEEN = "chaos.controller:Behaviour.records_unseen"  # its row in `defaults.CHANGES`
 
 WhileRunning: TypeAlias = Callable[[], AbstractContextManager[object]]
 
@@ -95,11 +95,18 @@ def controller_of(plan: Plan, kind: type[Controller] = Controller) -> Controller
         events=event_types(to_run(plan)),
         final=final,
         rotation=rotation,
-        draws_apart=plan.defaults > FIRST,
-        records_unseen=values_at(plan.defaults).get(RECORDS_UNSEEN, True),
         roles_of=plan.roles_of or "",
-        first_voters=first_voters(to_run(plan)),
+        behaviour=behaviour_of(to_run(plan)),
+    )
+
+
+def behaviour_of(plan: Plan) -> Behaviour:
+    """How the chaos controller behaves under the plan's defaults."""
+    return Behaviour(
+        draws_apart=plan.defaults > FIRST,
+        records_unseen=is_on(RECORDS_UNSEEN, plan.defaults),
         strict_followers=is_on(STRICT_FOLLOWERS, plan.defaults),
+        first_voters=first_voters(plan),
     )
 
 

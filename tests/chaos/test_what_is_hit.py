@@ -10,7 +10,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.settings import SECOND, Unit
 from splitbrain.benchmarks.fault_effects import CASES
-from splitbrain.chaos.controller import Controller, Step
+from splitbrain.chaos.controller import Behaviour, Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.targets import TARGET_WORDS
 from splitbrain.cluster.journal import Journal
@@ -233,4 +233,4 @@ def test_drawn_partitions_always_have_their_shape_but_for_old_defaults(setup, sh
         }
 
     assert counts() == {cut}
-    assert min(counts(draws_apart=False)) < cut
+    assert min(counts(behaviour=Behaviour(draws_apart=False))) < cut

@@ -24,11 +24,11 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.actors import first_voters
 from splitbrain.experiments.define.plan.key_rotation import rotation_of
 from splitbrain.experiments.define.spec.document import scalar
 from splitbrain.experiments.define.spec.setting_text import duration_text, units, value_text, written_time
 from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.run.runner import behaviour_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
 
 ResolvedTargets: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
@@ -128,10 +128,8 @@ def explicit_document(document: Mapping[str, Any]) -> dict[str, Any]:
         steady=plan.steady_state,
         stop_when=plan.stop_when,
         rotation=rotation_of(whole),
-        draws_apart=plan.defaults > defaults.FIRST,
         roles_of=plan.roles_of or "",
-        first_voters=first_voters(plan),
-        strict_followers=defaults.is_on(defaults.STRICT_FOLLOWERS, plan.defaults),
+        behaviour=behaviour_of(plan),
     )
     recording = run_in_memory(plan, controller, with_digest=False).recording
     steps = [_step(record, controller.seen[record.number], plan, recording.topology) for record in recording.faults]
