@@ -174,8 +174,10 @@ class RunState:
 
     def _with_counts_rewound(self, contents: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """The contents with a new `itertools.count` for each that has advanced, since none can be set back."""
+        if not self._counts:
+            return contents
         rewound = {}
-        for value in (value for held in contents for value in held.values()) if self._counts else ():
+        for value in (value for held in contents for value in held.values()):
             first = self._counts.get(id(value), "")
             if first and repr(value) != first and (new := count_of(first)) is not None:
                 rewound[id(value)] = new
@@ -236,7 +238,9 @@ def _replace(place: Place, key: str, old: Any, new: Any) -> None:
 
 
 def _differences(found: Places, before: list[dict[str, Any]], after: list[dict[str, Any]]) -> Iterator[Change]:
-    for place, old, new in zip(found.places, before, after, strict=True) if before is not after else ():
+    if before is after:
+        return
+    for place, old, new in zip(found.places, before, after, strict=True):
         for key in old | new:
             first, last = old.get(key, MISSING), new.get(key, MISSING)
             if first is not last and not place.is_same(first, last):
