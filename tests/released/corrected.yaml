@@ -94,7 +94,7 @@
   why: In the starter with services, stale reads of a cache counted as writes that may be lost.
 - until: 90b72ae
   step: ^defaults$
-  fact: Controller\.first_voters$
+  fact: Behaviour\.first_voters$
   why: A learner or a removed server counted as down, so a step was skipped although all voters were up.
 - until: 90b72ae
   step: ^defaults$
@@ -110,7 +110,7 @@
   why: A block with `random` ignored its `heal`, so its faults lasted to the end of the run.
 - until: ef2f991
   step: ^defaults$
-  fact: Controller\.strict_followers$
+  fact: Behaviour\.strict_followers$
   why: A fault on `follower` could hit a leader that was cut off, so that no second server failed.
 - until: ef2f991
   step: ^defaults$

@@ -17,7 +17,8 @@ Terms:
              service could not work, as without a leader, whatever its users saw.
   row        a line of the table of harms: a step of the fault schedule, some steps that begin together, or a scenario.
   turn       the time that a row of steps covers, from its step until the next.
-  cell       what the table says of one design (a column) in one row, over all its seeds.
+  cell       what the table says of one design (a column) in one row: a `DesignCell`, with a `RunCell` for each run.
+  topic      the harms that a cell sums up together: those of a slot, or the time without answers.
 
 Finding harms. Each line imports only those above it.
   causes/       what the cluster lacked at each time, and why each request waited or failed

@@ -86,7 +86,7 @@ def unknown(titles):
 
 
 def test_each_title_that_the_code_gives_a_column_is_explained():
-    titles = {title for folder in FOLDERS for path in (ROOT / folder).glob("*.py") for title in titles_in(path)}
+    titles = {title for folder in FOLDERS for path in (ROOT / folder).rglob("*.py") for title in titles_in(path)}
     assert {"no answers", "slowest delivery", "records overwritten", "lowest time served", "worst seed"} <= titles
     assert unknown(titles) == []
 
