@@ -12,8 +12,8 @@ from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.one_sided import differ_in_design, is_in_most
 from splitbrain.experiments.compare.sides.pairing import Matched
-from splitbrain.experiments.compare.users.marks import PROBABLE_P
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, REFUSED, SERVED, STALE, Measure
+from splitbrain.experiments.compare.users.side_tests import PROBABLE_P
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import side_texts
 from splitbrain.experiments.measure.over_seeds import over_seeds

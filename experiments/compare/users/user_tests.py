@@ -11,9 +11,9 @@ from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.faults import cut_to_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.lateness import with_shared_limits
 from splitbrain.experiments.compare.users.machine_lag import CellLag, unknown_changes
-from splitbrain.experiments.compare.users.marks import SideTests
 from splitbrain.experiments.compare.users.measures import FAILOVER
 from splitbrain.experiments.compare.users.sections import cell_rows, sections_of
+from splitbrain.experiments.compare.users.side_tests import SideTests
 from splitbrain.experiments.compare.users.stored_tables import tables_without_lag
 from splitbrain.experiments.compare.users.user_changes import Section, Undecided
 from splitbrain.experiments.measure.users.table import Table

@@ -52,7 +52,7 @@ from splitbrain.experiments.compare.users.measures import (
     Measure,
 )
 from splitbrain.experiments.compare.users.noise import Noise, gap_of
-from splitbrain.experiments.compare.users.places import tested_places
+from splitbrain.experiments.compare.users.samples import tested_places
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Undecided
 from splitbrain.experiments.define.plan.programs import is_real_time
 from splitbrain.experiments.results.store import StoredRun
