@@ -52,8 +52,7 @@ class _Move(NamedTuple):
 
     @property
     def is_confirmed(self) -> bool:
-        """Whether the change is at least probable, which gives its cell a mark."""
-        return bool(self.change.mark)
+        return self.change.is_confirmed
 
     @property
     def is_before_faults(self) -> bool:
@@ -73,7 +72,7 @@ class _Move(NamedTuple):
             return self.is_confirmed, self.section.is_joined, levels, self.row.title
         # For other measures, a long period says more only if the change holds in most of its windows.
         extent = levels * self.row.share * self.section.seconds
-        return self.is_confirmed, self.change.is_even, extent, self.row.title
+        return self.is_confirmed, self.change.holds_throughout, extent, self.row.title
 
 
 def findings_on_users(part: Comparison, letter: str) -> Iterator[Finding]:

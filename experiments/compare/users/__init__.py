@@ -1,12 +1,21 @@
-"""Tests what each group of users got in each period, against the baseline.
+"""Tests what each group of users got in each period, against the baseline. Start with user_tests.py.
 
-user_tests.py   the entry point (user_changes.py: its results; kept_tests.py: as the store's cache keeps them)
-cells.py        the tables of users of all sides (periods.py: their times; stored_tables.py: from a run's evidence)
-lateness.py     one limit for a late answer on all sides
-faults.py       cuts unequal faults to one length
-measures.py     what is judged in a cell (places.py: in which cells)
-marks.py        the cells in which a side is better or worse (noise.py: beyond chance)
-new_harms.py    a harm that one side lacks (final_outages.py and mean_latency.py also have rules of their own)
-machine_lag.py  counts only the changes that are there with and without the lag of a busy machine
-sections.py     arranges the cells for display
+The table of users
+    measures.py       what is judged, and the levels in which changes are compared
+    periods.py        the times that all runs share
+    cell_values.py    a cell, and its value in one run (final_outages.py, mean_latency.py: two with rules of their own)
+    cells.py          the cells of all sides
+    stored_tables.py  reads a run's table from its evidence
+    lateness.py       one limit for a late answer on all sides
+    faults.py         finds unequal faults (cut_tables.py: cuts them to one length)
+
+The tests
+    user_tests.py     tests all sides (user_changes.py: the results; kept_tests.py: as the store's cache keeps them)
+    side_tests.py     the cells in which one side is better or worse (undecided.py: the measures that stay open)
+    samples.py        the cells that are tested, with a value for each seed
+    least_changes.py  whether a change is large enough to matter
+    certainty.py      whether it is sure, probable or possible (noise.py: the chance that noise made it)
+    machine_lag.py    counts only the changes that are there with and without the lag of a busy machine
+    new_harms.py      a harm that only one side has
+    sections.py       arranges the cells for display (crowds.py: who shares a row; cell_metrics.py: for the JSON)
 """

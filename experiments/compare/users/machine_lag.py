@@ -4,7 +4,8 @@ Any other is unknown. Checks and anomalies always count. So do stale reads on on
 allowance for lag in `one_sided.py`.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from math import inf
 from statistics import fmean
 from typing import NamedTuple
@@ -16,7 +17,8 @@ from splitbrain.experiments.compare.metrics.measuring import is_about_staleness
 from splitbrain.experiments.compare.metrics.one_sided import Counts
 from splitbrain.experiments.compare.metrics.seeds import values_of
 from splitbrain.experiments.compare.sides.pairing import Matched
-from splitbrain.experiments.compare.users.cells import CellKey, Cells
+from splitbrain.experiments.compare.users.cell_values import Cell
+from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
     FAILOVER,
@@ -46,18 +48,30 @@ from splitbrain.experiments.results.store.lag import (
 
 MAY_BE_LAG = "may be due to the machine's lag"
 LEAST_KEPT = 0.25  # of a measured difference; two values near 0 can have any ratio
-EQUAL_LAG = 2  # the factor within which the handlers of two sides count as equally late
+EQUAL_LAG_FACTOR = 2  # the factor within which the handlers of two sides count as equally late
 
 
-class Pair(NamedTuple):
-    """A value of the side that was measured worse, and of the other. None: it is not known."""
+class Means(NamedTuple):
+    """The mean value of the side that was measured worse, and of the other. None: it is not known."""
 
     worse: float | None
     better: float | None
 
-    @classmethod
-    def of_means(cls, worse: Counts, better: Counts) -> "Pair":
-        return cls(_mean(worse), _mean(better))
+
+class _Sides(NamedTuple):
+    """The runs of the side that was measured worse, and of the other."""
+
+    worse: Sequence[StoredRun]
+    better: Sequence[StoredRun]
+
+    def means(self, values_in: Callable[[Sequence[StoredRun]], Counts]) -> Means:
+        return Means(_mean(values_in(self.worse)), _mean(values_in(self.better)))
+
+    @property
+    def has_equal_lag(self) -> bool:
+        """Whether the handlers of the worse side ran not much later than those of the other."""
+        lag_ms = self.means(partial(values_of, HOST_LAG))
+        return (lag_ms.worse or 0) <= EQUAL_LAG_FACTOR * (lag_ms.better or 0)
 
 
 def _mean(values: Counts) -> float | None:
@@ -65,7 +79,7 @@ def _mean(values: Counts) -> float | None:
     return fmean(known) if known else None
 
 
-def is_due_to_lag(measured: Pair, best: Pair, *, has_equal_lag: bool) -> bool:
+def is_due_to_lag(measured: Means, best: Means, *, has_equal_lag: bool) -> bool:
     """Whether the values without lag fail to show half of a measured change, as a difference or as a ratio.
 
     The ratio counts only with `has_equal_lag`. The lag's estimate is an upper bound that grows with a wait, so it
@@ -76,13 +90,15 @@ def is_due_to_lag(measured: Pair, best: Pair, *, has_equal_lag: bool) -> bool:
         return False
     if best.worse is None:
         return True
-    if (worse - best.worse) / (worse - better) < EXPLAINS:
+    explained_share = (worse - best.worse) / (worse - better)
+    if explained_share < EXPLAINS:
         return False
     if not has_equal_lag or best.better is None or min(worse, better, best.worse) <= 0:
         return True
     best_worse, best_better = best.worse, best.better
     if worse < better:  # a rate, whose inverse is a wait
-        worse, better, best_worse, best_better = 1 / worse, 1 / better, 1 / best_worse, 1 / (best_better or worse)
+        best_worse, best_better = 1 / best_worse, 1 / (best_better or worse)
+        worse, better = 1 / worse, 1 / better
     keeps_difference = best_worse - best_better >= LEAST_KEPT * (worse - better)
     keeps_ratio = best_worse >= best_better * (worse / better) ** (1 - EXPLAINS)
     return not (keeps_difference and keeps_ratio)
@@ -94,38 +110,39 @@ class CellLag:
     def __init__(self, cells: Cells, best: Cells) -> None:
         self._cells, self._best = cells, best
 
-    def unexplained(self, changes: Mapping[CellKey, CellChange], matched: Matched) -> dict[CellKey, CellChange]:
+    def unexplained(self, changes: Mapping[Cell, CellChange], matched: Matched) -> dict[Cell, CellChange]:
         """A side's changes without the confirmed ones that are due to lag. The others fail no gate anyway."""
         return {
-            place: change
-            for place, change in changes.items()
-            if not (change.mark and self._is_explained(place, change, matched))
+            cell: change
+            for cell, change in changes.items()
+            if not (change.is_confirmed and self._is_explained(cell, change, matched))
         }
 
-    def _is_explained(self, place: CellKey, change: CellChange, matched: Matched) -> bool:
+    def _is_explained(self, cell: Cell, change: CellChange, matched: Matched) -> bool:
         (sides,) = _worse_and_better(change.word, matched)
-        worse, better = sides
-        if not _has_lag(worse) or (place.measure is STALE and not any(self._cells.values(place, better))):
+        if not _has_lag(sides.worse):
             return False
-        measured = Pair.of_means(*(self._cells.values(place, runs) for runs in sides))
-        best = Pair.of_means(*([self._best_value(place, run) for run in runs] for runs in sides))
-        return is_due_to_lag(measured, best, has_equal_lag=_has_equal_lag(*sides))
+        if cell.measure is STALE and not any(self._cells.values(cell, sides.better)):
+            return False
+        measured = sides.means(partial(self._cells.values, cell))
+        best = sides.means(lambda runs: [self._best_value(cell, run) for run in runs])
+        return is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag)
 
-    def _best_value(self, place: CellKey, run: StoredRun) -> float | None:
+    def _best_value(self, cell: Cell, run: StoredRun) -> float | None:
         """None if the run has no value, or if its lag has an unknown effect on it."""
-        (value,) = self._best.values(place, [run])
-        if value is None or run.summary is None or place.measure in (*LATENCIES, MEAN):
+        (value,) = self._best.values(cell, [run])
+        if value is None or run.summary is None or cell.measure in (*LATENCIES, MEAN):
             return value
         lag = lag_of(run.summary)
-        if lag.hides_answers or (lag.is_large and place.measure in (STALE, FAILOVER)):
+        if lag.hides_answers or (lag.is_large and cell.measure in (STALE, FAILOVER)):
             return None
-        if place.measure is THROUGHPUT:  # by Little's law
-            return value * self._cells.waited_ms(place, run) / self._best.waited_ms(place, run)
+        if cell.measure is THROUGHPUT:  # by Little's law
+            return value * self._cells.waited_ms(cell, run) / self._best.waited_ms(cell, run)
         return value
 
 
 def unknown_changes(
-    letter: str, matched: Matched, *, measured: Mapping[CellKey, CellChange], counted: Mapping[CellKey, CellChange]
+    letter: str, matched: Matched, *, measured: Mapping[Cell, CellChange], counted: Mapping[Cell, CellChange]
 ) -> Iterator[UnknownChange]:
     """The changes for a side's users that lag may have made, and the large ones that it may have hidden.
 
@@ -133,10 +150,10 @@ def unknown_changes(
         measured: all changes of the side's cells.
         counted: those of them that are `CellLag.unexplained`.
     """
-    confirmed = {(place.measure, change.word) for place, change in counted.items() if change.mark}
-    for place, change in measured.items():
-        if place not in counted and (place.measure, change.word) not in confirmed:
-            yield UnknownChange(letter, change.word, place.measure.title, is_large=abs(change.levels) >= LARGE)
+    confirmed = {(cell.measure, change.word) for cell, change in counted.items() if change.is_confirmed}
+    for cell, change in measured.items():
+        if cell not in counted and (cell.measure, change.word) not in confirmed:
+            yield UnknownChange(letter, change.word, cell.measure.title, is_large=abs(change.levels) >= LARGE)
     decided = {measure for measure, _ in confirmed}
     for measure in (MEDIAN, ANSWERED, THROUGHPUT):
         if measure not in decided:
@@ -160,19 +177,20 @@ def without_lag_changes(part: Comparison, matched: Mapping[str, Matched]) -> Com
         return part
     unknown = list(part.due_to_lag)
     metrics, judged = [], []
-    for row in (_with_lag_bounds(row, matched[row.of]) for row in part.metrics):
+    for as_measured in part.metrics:
+        row = _with_lag_bounds(as_measured, matched[as_measured.of])
         if row.shown and _is_metric_due_to_lag(row, matched[row.of]):
             metrics.append(replace(row, word="unknown", looks=None, note=MAY_BE_LAG))
             if row.votes:
                 unknown.append(UnknownChange(row.of, row.looks or row.word, title_of(row.name)))
         else:
             metrics.append(row)
-    for verdicts in part.judged:
-        if _is_expectation_due_to_lag(verdicts, matched[verdicts.of]):
-            judged.append(replace(verdicts, word="unknown", note=MAY_BE_LAG))
-            unknown.append(UnknownChange(verdicts.of, verdicts.word, f'"{expectation_words(verdicts.name)}"'))
+    for result in part.judged:
+        if _is_expectation_due_to_lag(result, matched[result.of]):
+            judged.append(replace(result, word="unknown", note=MAY_BE_LAG))
+            unknown.append(UnknownChange(result.of, result.word, f'"{expectation_words(result.name)}"'))
         else:
-            judged.append(verdicts)
+            judged.append(result)
     return replace(part, metrics=tuple(metrics), judged=tuple(judged), due_to_lag=tuple(unknown))
 
 
@@ -191,11 +209,11 @@ def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
         return False
     if is_about_staleness(metric) and not (row.a and row.b):
         return False
-    for sides in _worse_and_better(word, matched.for_performance() if metric.of_performance else matched):
-        worse, _ = sides
-        measured = Pair.of_means(*(values_of(row.name, runs) for runs in sides))
-        best = Pair.of_means(*([best_value(row.name, summary) for summary in _summaries(runs)] for runs in sides))
-        if _has_lag(worse) and is_due_to_lag(measured, best, has_equal_lag=_has_equal_lag(*sides)):
+    tested = matched.for_performance() if metric.of_performance else matched
+    for sides in _worse_and_better(word, tested):
+        measured = sides.means(partial(values_of, row.name))
+        best = sides.means(lambda runs: [best_value(row.name, summary) for summary in _summaries(runs)])
+        if _has_lag(sides.worse) and is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag):
             return True
     return False
 
@@ -203,31 +221,27 @@ def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
 def _is_expectation_due_to_lag(row: JudgedRow, matched: Matched) -> bool:
     if row.kind != "expect" or row.word not in CHANGES:
         return False
-    ((worse, _),) = _worse_and_better(row.word, matched)
-    for summary in _summaries(worse):
+    (sides,) = _worse_and_better(row.word, matched)
+    for summary in _summaries(sides.worse):
         for line in summary.expect:
             if line.text == row.name and line.holds is False and not is_unmet_by_lag(summary, line):
                 return False
     return True
 
 
-def _worse_and_better(word: str, matched: Matched) -> list[tuple[Sequence[StoredRun], Sequence[StoredRun]]]:
-    """The runs of the worse side and of the better one. A metric without a better direction gives both orders."""
+def _worse_and_better(word: str, matched: Matched) -> list[_Sides]:
+    """Which side is the worse one. For a metric without a better direction, either may be."""
+    side_is_worse = _Sides(worse=matched.b, better=matched.a)
+    baseline_is_worse = _Sides(worse=matched.a, better=matched.b)
     if word == "worse":
-        return [(matched.b, matched.a)]
+        return [side_is_worse]
     if word == "better":
-        return [(matched.a, matched.b)]
-    return [(matched.b, matched.a), (matched.a, matched.b)]
+        return [baseline_is_worse]
+    return [side_is_worse, baseline_is_worse]
 
 
 def _summaries(runs: Sequence[StoredRun]) -> list[Summary]:
     return [run.summary for run in runs if run.summary]
-
-
-def _has_equal_lag(worse: Sequence[StoredRun], better: Sequence[StoredRun]) -> bool:
-    """Whether the handlers of the worse side ran not much later than those of the other."""
-    worse_ms, better_ms = (_mean(values_of(HOST_LAG, runs)) or 0 for runs in (worse, better))
-    return worse_ms <= EQUAL_LAG * better_ms
 
 
 def _has_lag(runs: Sequence[StoredRun]) -> bool:

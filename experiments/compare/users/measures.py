@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.metric_titles import short_value
 
-LARGE, HUGE = 1.0, 5.0  # levels
+NOTABLE, LARGE, HUGE = 0.5, 1.0, 5.0  # levels
 LEAST_RISE_OF_MEAN = 1.25  # the smallest factor that matters
 
 
@@ -51,8 +51,10 @@ MEASURES = (DOWNTIME, SERVED, ANSWERED, REFUSED, FAILED, FINAL_OUTAGE, FAILOVER,
 OUTCOMES = (ANSWERED, REFUSED, FAILED)
 LATENCIES = (MEDIAN, TAIL)
 BY_FUNCTION = (MEDIAN, STALE, TAIL, MEAN)  # a value of reads and writes together would move with their mix
+# The throughput of a closed loop counts every request's wait, and the share answered counts every failure.
+INCLUDED_IN = {MEDIAN: THROUGHPUT, TAIL: THROUGHPUT, MEAN: THROUGHPUT, FAILED: ANSWERED}
 
 
 def quoted_measure(measure: Measure) -> Measure:
-    """The measure whose values a sentence quotes. Only cells state outages, so downtime becomes the share served."""
+    """The measure whose values a sentence quotes. A downtime is quoted as the share served."""
     return SERVED if measure is DOWNTIME else measure

@@ -12,15 +12,15 @@ from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.one_sided import differ_in_design, is_in_most
 from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.users.certainty import PROBABLE_P
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, REFUSED, SERVED, STALE, Measure
-from splitbrain.experiments.compare.users.side_tests import PROBABLE_P
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import side_texts
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Slot
 
-MEASURES: Mapping[Slot, tuple[Measure, ...]] = {
+MEASURES_BY_HARM: Mapping[Slot, tuple[Measure, ...]] = {
     "failed": (FAILED, ANSWERED, SERVED, DOWNTIME),
     "refused": (REFUSED, ANSWERED, SERVED, DOWNTIME),
     "stale": (STALE,),
@@ -34,7 +34,7 @@ def with_new_harms(findings: list[Finding], part: Comparison, letter: str) -> li
     if matched is None:
         return findings
     findings = list(findings)
-    for slot, measures in MEASURES.items():
+    for slot, measures in MEASURES_BY_HARM.items():
         new = _finding(slot, matched, letter, part.point_title)
         if new is None:
             continue
@@ -52,7 +52,7 @@ def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding |
     other_shares = baseline_shares if is_worse else side_shares
     if not other_shares or any(other_shares) or not is_in_most(harmed_shares):
         return None
-    measure = MEASURES[slot][0]
+    measure = MEASURES_BY_HARM[slot][0]
     is_probable = measure is not STALE and _is_probable(harmed_shares, matched, is_baseline=not is_worse)
     spreads = {"a": over_seeds(baseline_shares), letter: over_seeds(side_shares)}
     return Finding(
@@ -72,7 +72,8 @@ def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding |
 def _shares(slot: Slot, runs: Sequence[StoredRun]) -> list[float]:
     """The share of each run's requests that are in harms of one kind."""
     shares = []
-    for summary in (run.summary for run in runs):
+    for run in runs:
+        summary = run.summary
         if summary and (impact := summary.impact):
             harms = (*impact.start_harms, *impact.usual_harms, *impact.harms)
             count = sum(harm.count for harm in harms if harm.slot == slot and not harm.is_unknown)

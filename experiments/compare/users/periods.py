@@ -6,8 +6,9 @@ same window in every run, or several windows joined, such as all those during fa
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import cycle
-from statistics import median_low
+from itertools import cycle, islice
+from statistics import median, median_low
+from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Table
@@ -31,11 +32,24 @@ class Period:
     is_joined: bool = False
 
     @property
+    def is_whole_run(self) -> bool:
+        return not self.title
+
+    @property
+    def seconds(self) -> float:
+        """Its median length, in the runs that have it."""
+        lengths_ns = []
+        for spans in self.spans:
+            if spans:
+                lengths_ns.append(sum(end_ns - begin_ns for begin_ns, end_ns in spans))
+        return median(lengths_ns) / 1e9
+
+    @property
     def phase(self) -> str:
         """The label of the most similar phase of the metrics, such as `during=crash`; empty for the whole run."""
         if "before" in self.stages:
             return STEADY
-        if not self.title:
+        if self.is_whole_run:
             return ""
         when = "during" if "during" in self.stages else "after"
         return f"{when}={self.fault or 'faults'}"
@@ -44,7 +58,15 @@ class Period:
         """Whether this is a joined period, and `window` a single one within it."""
         if not self.is_joined or window.is_joined:
             return False
-        return not self.title or window.stages[0] in self.stages
+        return self.is_whole_run or window.stages[0] in self.stages
+
+
+class _WindowKey(NamedTuple):
+    """What the same window has in common in all runs."""
+
+    title: str
+    stage: str
+    fault: str  # as in `Period`
 
 
 def periods_of(sides: Sequence[Sequence[Table]]) -> list[Period]:
@@ -60,7 +82,7 @@ def periods_of(sides: Sequence[Sequence[Table]]) -> list[Period]:
     whole = Period("", (), [(span,) for span in spans], is_joined=True)
     if all(len(windows) == 1 for windows in windows_by_run):
         return [whole]
-    single = list(_single(windows_by_run, by_time=bool(shared_faults)))
+    single = list(_single_windows(windows_by_run, by_time=bool(shared_faults)))
     single_spans = [period.spans for period in single]
     joined = []
     for title, stages in _JOINED.items():
@@ -117,12 +139,12 @@ def _schedule_of_side(tables: Sequence[Table]) -> dict[str, FaultSpan] | None:
 
 
 def _faults_of_each_run(sides: Sequence[Sequence[Table]]) -> Iterator[Sequence[FaultSpan]]:
-    """A side without any faults borrows those of the first side that has some, so that it gets the same windows."""
-    lender = next((side for side in sides if _has_faults(side)), sides[0])
+    """A side without any faults takes those of the first side that has some, so that it gets the same windows."""
+    first_with_faults = next((side for side in sides if _has_faults(side)), sides[0])
     for side in sides:
-        has_faults = _has_faults(side)
-        for table, lent in zip(side, cycle(lender)):
-            yield table.faults if has_faults else lent.faults
+        tables = side if _has_faults(side) else islice(cycle(first_with_faults), len(side))
+        for table in tables:
+            yield table.faults
 
 
 def _has_faults(side: Sequence[Table]) -> bool:
@@ -147,14 +169,14 @@ def _aligned(faults: Sequence[FaultSpan]) -> list[FaultSpan]:
     return sorted(distinct)
 
 
-def _single(windows_by_run: Sequence[Sequence[Window]], *, by_time: bool) -> Iterator[Period]:
+def _single_windows(windows_by_run: Sequence[Sequence[Window]], *, by_time: bool) -> Iterator[Period]:
     """A period for each window that more than half of the runs have."""
     run_count = len(windows_by_run)
-    periods: dict[tuple[str, str, str], list[tuple[Span, ...]]] = {}
+    periods: dict[_WindowKey, list[tuple[Span, ...]]] = {}
     for index, windows in enumerate(windows_by_run):
         for window in windows:
             first_fault = min((fault.label for fault in window.faults), default="")
-            key = (_title(window, with_times=by_time), window.stage, first_fault)
+            key = _WindowKey(_title(window, with_times=by_time), window.stage, first_fault)
             spans_by_run = periods.setdefault(key, [()] * run_count)
             spans_by_run[index] += (window.span,)
     for (title, stage, fault), spans_by_run in periods.items():

@@ -25,9 +25,11 @@ def table_in_evidence(run: StoredRun) -> Table | None:
     if evidence is None or not evidence.facts.has_whole_table:
         return None
     facts = evidence.facts
-    groups = ((index, Group(*group)) for index, group in enumerate(facts.users) if group.function != DELIVERY)
+    requests = {}
+    for index, users in enumerate(facts.users):
+        if users.function != DELIVERY:
+            requests[Group(*users)] = _requests(evidence, index)
     faults = [fault for fault in facts.faults if fault.step != LOAD_CHANGE]
-    requests = {group: _requests(evidence, index) for index, group in groups}
     return Table(facts.span, faults, requests, facts.closed_loops, facts.step_ns)
 
 

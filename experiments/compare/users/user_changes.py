@@ -23,14 +23,20 @@ class CellChange(NamedTuple):
     levels: float  # see `measures.py`; a loss is positive
     certainty: Certainty
     chance: float  # that noise made it
-    is_even: bool  # whether it holds in most windows of its period
+    holds_throughout: bool  # whether it holds in most windows of its period
 
     @property
     def word(self) -> Literal["worse", "better"]:
         return "worse" if self.levels > 0 else "better"
 
     @property
+    def is_confirmed(self) -> bool:
+        """Whether it is at least probable."""
+        return self.certainty > Certainty.POSSIBLE
+
+    @property
     def mark(self) -> Mark:
+        """What screens write beside the cell's value."""
         if self.certainty is Certainty.PROBABLE:
             return "probably worse" if self.levels > 0 else "probably better"
         return self.word if self.certainty is Certainty.SURE else ""
@@ -38,7 +44,7 @@ class CellChange(NamedTuple):
     @property
     def kind(self) -> tuple[str, bool]:
         """Its direction, and whether it is at least probable. Changes of one kind are shown together."""
-        return self.word, bool(self.mark)
+        return self.word, self.is_confirmed
 
 
 class Undecided(NamedTuple):

@@ -7,13 +7,15 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow, UnknownChange
 from splitbrain.experiments.compare.sides.pairing import Matched, by_letter
+from splitbrain.experiments.compare.users.cell_metrics import cell_rows
 from splitbrain.experiments.compare.users.cells import Cells
-from splitbrain.experiments.compare.users.faults import cut_to_equal_faults, has_unequal_times
+from splitbrain.experiments.compare.users.cut_tables import cut_to_equal_faults
+from splitbrain.experiments.compare.users.faults import has_unequal_times
 from splitbrain.experiments.compare.users.lateness import with_shared_limits
 from splitbrain.experiments.compare.users.machine_lag import CellLag, unknown_changes
 from splitbrain.experiments.compare.users.measures import FAILOVER
-from splitbrain.experiments.compare.users.sections import cell_rows, sections_of
-from splitbrain.experiments.compare.users.side_tests import SideTests
+from splitbrain.experiments.compare.users.sections import sections_of
+from splitbrain.experiments.compare.users.side_tests import changes_of_side
 from splitbrain.experiments.compare.users.stored_tables import tables_without_lag
 from splitbrain.experiments.compare.users.user_changes import Section, Undecided
 from splitbrain.experiments.measure.users.table import Table
@@ -29,7 +31,7 @@ def with_users_tested(
 
     Args:
         tables: by the id of the run.
-        pairs, is_table: see `SideTests`.
+        pairs, is_table: see `CellTests`.
     """
     sides = by_letter(matched)
     runs: list[StoredRun] = []
@@ -42,28 +44,28 @@ def with_users_tested(
     lagging = tables_without_lag(runs)
     best_tables = with_shared_limits(sides.values(), tables | lagging) if lagging else None
     tables = with_shared_limits(sides.values(), tables)
+
     sections: list[Section] = []
     rows: list[MetricRow] = []
     undecided: dict[str, Undecided] = {}
     due_to_lag: list[UnknownChange] = []
     for batch in _batches(matched):
-        best = _cells_of(batch, best_tables) if best_tables else None
-        cells = _cells_of(batch, tables, best)
-        tested = {letter: pair.for_performance() for letter, pair in batch.items()}
-        tests = {letter: SideTests(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in tested.items()}
-        all_changes = {letter: tests[letter].changes() for letter in batch}
-        changes = all_changes
-        if best:
-            lag = CellLag(cells, best)
-            changes = {letter: lag.unexplained(all_changes[letter], tested[letter]) for letter in batch}
-            for letter, pair in tested.items():
-                due_to_lag += unknown_changes(letter, pair, measured=all_changes[letter], counted=changes[letter])
-        sections += (
-            _widened_to_all_sides(section, list(cells.sides), list(sides))
-            for section in sections_of(cells, changes, batch)
-        )
+        without_lag = _cells_of(batch, best_tables) if best_tables else None
+        cells = _cells_of(batch, tables, without_lag)
+        changes = {}
+        for letter, pair in batch.items():
+            tested = pair.for_performance()
+            found = changes_of_side(cells, tested, pairs=pairs, is_table=is_table)
+            undecided[letter] = found.undecided
+            if without_lag:
+                changes[letter] = CellLag(cells, without_lag).unexplained(found.changes, tested)
+                due_to_lag += unknown_changes(letter, tested, measured=found.changes, counted=changes[letter])
+            else:
+                changes[letter] = found.changes
+        for section in sections_of(cells, changes, batch):
+            sections.append(_widened_to_all_sides(section, list(cells.sides), list(sides)))
         rows += cell_rows(cells, changes, paired={letter: pair.paired for letter, pair in batch.items()})
-        undecided |= {letter: tests[letter].undecided(all_changes[letter]) for letter in batch}
+
     return replace(
         part,
         cells=tuple(rows),
@@ -80,7 +82,7 @@ def _cells_of(batch: Mapping[str, Matched], tables: Mapping[str, Table], without
 
 
 def _batches(matched: Mapping[str, Matched]) -> list[dict[str, Matched]]:
-    """The sides that measure the same time. Tested together, a short side would hide the faults of the others."""
+    """The sides in batches that measure the same time. Tested together, a short side would hide the others' faults."""
     batches: dict[object, dict[str, Matched]] = {}
     for letter, pair in matched.items():
         times_ns = frozenset((run.plan.warm_up_ns, run.plan.duration_ns) for run in pair.b)

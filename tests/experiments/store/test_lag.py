@@ -9,7 +9,7 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import verdict
 from splitbrain.experiments.compare.designs.table import design_table
-from splitbrain.experiments.compare.users.machine_lag import Pair, is_due_to_lag
+from splitbrain.experiments.compare.users.machine_lag import Means, is_due_to_lag
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.overview.formatting import format_metric
@@ -163,7 +163,7 @@ def test_one_line_has_the_time_and_the_open_values():
     ],
 )
 def test_a_change_counts_if_both_ends_show_it(measured, without_lag, is_explained):
-    assert is_due_to_lag(Pair(*measured), Pair(*without_lag), has_equal_lag=True) is is_explained
+    assert is_due_to_lag(Means(*measured), Means(*without_lag), has_equal_lag=True) is is_explained
 
 
 def test_a_ratio_without_lag_counts_only_if_both_sides_were_equally_late():

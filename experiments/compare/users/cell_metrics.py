@@ -1,0 +1,78 @@
+"""The changed cells of the table of users in the form of metrics, for the key `cells` of the JSON."""
+
+from collections.abc import Iterator, Mapping
+from operator import itemgetter
+from typing import Literal
+
+from splitbrain.experiments.compare.comparison import MetricRow, Word
+from splitbrain.experiments.compare.metrics.medians import with_medians
+from splitbrain.experiments.compare.users.cell_values import Cell
+from splitbrain.experiments.compare.users.cells import Cells
+from splitbrain.experiments.compare.users.measures import (
+    FAILOVER,
+)
+from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+
+
+def cell_rows(
+    cells: Cells, changes: Mapping[str, Mapping[Cell, CellChange]], *, paired: Mapping[str, bool]
+) -> Iterator[MetricRow]:
+    """A row for each change, the largest first. `changes` and `paired` are by the letter of the side."""
+    sized_rows = []
+    for letter, side_changes in changes.items():
+        for cell, change in side_changes.items():
+            if cell.measure is not FAILOVER:
+                row = _cell_row(cells, letter, cell, change, is_paired=paired[letter])
+                sized_rows.append((abs(change.levels), row))
+    for _, row in sorted(sized_rows, key=itemgetter(0), reverse=True):
+        yield row
+
+
+def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_paired: bool) -> MetricRow:
+    a, b = _finite_spread(cells, cell, "a"), _finite_spread(cells, cell, letter)
+    measure, (users,), period = cell
+    metric = metric_definition(measure.metric)
+    better: Literal["lower", "higher"] = "lower" if measure.level(1) > measure.level(0) else "higher"
+    name = MetricName(measure.name).with_labels(region=users.region, workload=users.workload, op=users.function)
+    word: Word
+    if change.certainty is Certainty.SURE:
+        word = change.word
+    elif min(a.runs, b.runs) == 1:
+        word = "no noise estimate"
+    else:
+        word = "too few runs to say"
+    row = MetricRow(
+        name=str(name),
+        of=letter,
+        unit=metric.unit,
+        better=better,
+        shown=False,
+        a=None,
+        b=None,
+        ratio=None,
+        low=None,
+        high=None,
+        pairs=min(a.known, b.known) if is_paired else 0,
+        runs_a=a.known,
+        runs_b=b.known,
+        seeds_a=a.known,
+        seeds_b=b.known,
+        method="differences",
+        p_holm=change.chance,
+        word=word,
+        looks=change.word if change.certainty is Certainty.PROBABLE else None,
+        least=metric.least,
+        least_is=metric.least_is,
+        window=period.title,
+    )
+    return with_medians(row, a, b)
+
+
+def _finite_spread(cells: Cells, cell: Cell, letter: str) -> OverSeeds:
+    """A changed cell's values on one side, without the waits for ever."""
+    spread = over_seeds(cells.finite_values(cell, cells.sides[letter]))
+    assert spread  # a cell without a finite value is not tested
+    return spread

@@ -1,0 +1,186 @@
+"""The cells of the table of users, and their values in one run.
+
+A *cell* is one measure (`measures.py`) of a crowd of users in one period (`periods.py`). A *crowd* is one or more
+groups of users. A *delivery* is a message that reaches a consumer; no client waits for it.
+"""
+
+from collections import Counter
+from dataclasses import replace
+from itertools import product
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.experiments.compare.users.final_outages import final_outage_ms, has_long_recovered
+from splitbrain.experiments.compare.users.mean_latency import mean_ms, undisturbed_requests
+from splitbrain.experiments.compare.users.measures import (
+    ANSWERED,
+    DOWNTIME,
+    FAILED,
+    FAILOVER,
+    FINAL_OUTAGE,
+    MEAN,
+    REFUSED,
+    STALE,
+    TAIL,
+    Measure,
+)
+from splitbrain.experiments.compare.users.periods import Period
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.table import Table, WindowCell
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.harms import DELIVERY
+
+TAIL_REQUESTS = 100  # a p99 needs at least this many requests
+
+
+class UserGroup(NamedTuple):
+    """A group of users. A field that is None stands for all regions, workloads or functions."""
+
+    region: str | None
+    workload: str | None
+    function: str | None  # all functions don't include deliveries
+
+    @property
+    def is_delivery(self) -> bool:
+        return self.function == DELIVERY
+
+    @property
+    def activity(self) -> tuple[str | None, str | None]:
+        """What they do, wherever they are: their workload and function."""
+        return self.workload, self.function
+
+
+Crowd: TypeAlias = tuple[UserGroup, ...]  # of one workload: its requests or its deliveries
+
+
+class Cell(NamedTuple):
+    """A cell of the table of users, which has one value in each run."""
+
+    measure: Measure
+    crowd: Crowd
+    period: Period
+
+
+class RunValues:
+    """Reads cells from one run's table of users. `index` is that of the run in `Period.spans`.
+
+    The methods that take a cell need a run that has the cell's period.
+    """
+
+    def __init__(self, run: StoredRun, table: Table, index: int) -> None:
+        self.table = table
+        self._run = run
+        self._index = index
+        self._request_table = _only(table, deliveries=False)
+        self._delivery_table = _only(table, deliveries=True)
+        self._groups_cache: dict[Crowd, tuple[Group, ...]] = {}
+        self._totals_cache: dict[tuple[Crowd, Period], WindowCell] = {}
+
+    def spans(self, period: Period) -> tuple[Span, ...]:
+        """The times of a period in this run; none if it lacks the period."""
+        return period.spans[self._index]
+
+    def groups(self, crowd: Crowd) -> tuple[Group, ...]:
+        """The groups of the run's table that belong to a crowd."""
+        if crowd not in self._groups_cache:
+            groups: list[Group] = []
+            for users in crowd:
+                groups += self._table_of(crowd).groups(users.region, users.workload, users.function)
+            self._groups_cache[crowd] = tuple(groups)
+        return self._groups_cache[crowd]
+
+    def totals(self, cell: Cell) -> WindowCell:
+        """The counts and percentiles of a cell's requests, whatever its measure is."""
+        key = (cell.crowd, cell.period)
+        if key not in self._totals_cache:
+            self._totals_cache[key] = self._table_of(cell.crowd).cell(self.groups(cell.crowd), self.spans(cell.period))
+        return self._totals_cache[key]
+
+    def value(self, cell: Cell) -> float | None:
+        """A cell's value in the unit of its measure; None if the run has none. A wait may be infinite."""
+        if cell.measure is FAILOVER:
+            return self._cluster_outage_ms(cell.period)
+        table, groups, spans = self._table_of(cell.crowd), self.groups(cell.crowd), self.spans(cell.period)
+        if not groups:
+            return None
+        if cell.measure is DOWNTIME:
+            return sum(table.downtime_ms(groups, span) or 0 for span in spans)
+        if cell.measure is FINAL_OUTAGE:
+            return final_outage_ms(table, groups, spans[-1])
+        if cell.measure is MEAN:
+            return mean_ms(self.undisturbed(cell))
+        return _value_from_totals(cell.measure, self.totals(cell))
+
+    def is_lower_bound(self, cell: Cell) -> bool:
+        """Whether a downtime could be longer, since its users were still down when the run ended."""
+        return self._table_of(cell.crowd).is_lower_bound(self.groups(cell.crowd)) and bool(self.value(cell))
+
+    def answered_latency_ms(self, cell: Cell) -> float | None:
+        """The p50 or the p99 of only the requests that got an answer."""
+        totals = self.totals(cell)
+        if totals.answered + totals.refused < totals.requests:
+            groups = self.groups(cell.crowd)
+            answers = {}
+            for group in groups:
+                requests = self.table.requests[group]
+                answers[group] = requests.where(requests.answered)
+            totals = Table(self.table.span, (), answers, ()).cell(groups, self.spans(cell.period))
+        return totals.wait_p99_ms if cell.measure is TAIL else totals.wait_p50_ms
+
+    def undisturbed(self, cell: Cell) -> Requests:
+        """The requests of a cell without faults. The run must have some of the cell's users."""
+        return undisturbed_requests(self._table_of(cell.crowd), self.groups(cell.crowd), self.spans(cell.period))
+
+    def has_long_recovered(self, cell: Cell) -> bool:
+        """Whether a cell's users were served at the end of its period."""
+        return has_long_recovered(self._table_of(cell.crowd), self.groups(cell.crowd), self.spans(cell.period)[-1])
+
+    def waited_ms(self, cell: Cell) -> float:
+        """How long a cell's requests waited, all together; never 0."""
+        total_ns = 1
+        for group, span in product(self.groups(cell.crowd), self.spans(cell.period)):
+            due = self.table.requests[group].due_in(span)
+            total_ns += int((due.ended_ns - due.due_ns) @ due.sizes)
+        return total_ns / 1e6
+
+    def _table_of(self, crowd: Crowd) -> Table:
+        return self._delivery_table if crowd[0].is_delivery else self._request_table
+
+    def _cluster_outage_ms(self, period: Period) -> float | None:
+        """The time from the first fault on in which the cluster could not work, for the commonest reason."""
+        impact = self._run.summary.impact if self._run.summary else None
+        if not impact or impact.disturbed_from_ms is None:
+            return None
+        # `cut_to_equal_faults` may have moved the table to a later time, but not the summary's outages.
+        delay_ns = self.table.span.begin_ns - self._run.plan.warm_up_ns
+        compared = Span(round(impact.disturbed_from_ms * 1e6), self.spans(period)[-1].end_ns - delay_ns)
+        ns_by_reason: Counter[tuple[str, str]] = Counter()
+        for outage in impact.outages:
+            for begin_ms, end_ms in outage.spans_ms:
+                ns_by_reason[outage.kind, outage.service] += compared.cut(round(begin_ms * 1e6), round(end_ms * 1e6))
+        return max(ns_by_reason.values(), default=0) / 1e6
+
+
+def _value_from_totals(measure: Measure, totals: WindowCell) -> float | None:
+    if measure is ANSWERED:
+        return _share(totals.answered, totals.requests)
+    if measure is REFUSED:
+        return _share(totals.refused, totals.requests)
+    if measure is FAILED:
+        return _share(totals.requests - totals.answered - totals.refused, totals.requests)
+    if measure is STALE:
+        return _share(totals.stale_reads, totals.answered)
+    if measure is TAIL and totals.requests < TAIL_REQUESTS:
+        return None
+    value: float | None = getattr(totals, measure.name)
+    return value
+
+
+def _share(count: int, total: int) -> float | None:
+    return count / total if total else None
+
+
+def _only(table: Table, *, deliveries: bool) -> Table:
+    """A table's deliveries, for which no client waits, or else its requests."""
+    requests = {group: rows for group, rows in table.requests.items() if (group.function == DELIVERY) == deliveries}
+    return replace(table, requests=requests, closed_loops=() if deliveries else table.closed_loops)

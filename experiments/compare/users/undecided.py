@@ -1,0 +1,82 @@
+"""Finds the measures of users that the tests leave open: those that moved, and those whose interval is too wide."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+
+from splitbrain.experiments.compare.metrics.estimate import FEWEST, estimate
+from splitbrain.experiments.compare.users.cell_values import Cell
+from splitbrain.experiments.compare.users.cells import Cells
+from splitbrain.experiments.compare.users.measures import (
+    ANSWERED,
+    FAILED,
+    FINAL_OUTAGE,
+    MEAN,
+    MEDIAN,
+    NOTABLE,
+    SERVED,
+    THROUGHPUT,
+)
+from splitbrain.experiments.compare.users.samples import Sample
+from splitbrain.experiments.compare.users.user_changes import CellChange, Undecided
+
+# A pass needs narrow intervals of these. A p99 or a failover varies too much, and is undecided only if it moved.
+BOUNDED_IN_OPEN_LOOP = (ANSWERED, MEDIAN)
+BOUNDED_IN_CLOSED_LOOP = (SERVED, THROUGHPUT)
+
+
+def undecided_measures(
+    samples: Mapping[Cell, Sample],
+    changes: Mapping[Cell, CellChange],
+    cells: Cells,
+    *,
+    matters: Callable[[Sample], bool],
+) -> Undecided:
+    """The measures that moved although the tests found no such change, and those whose interval leaves room for one."""
+    moved = [sample for sample in _moved_without_change(samples, changes) if matters(sample)]
+    room_for_loss = []
+    room_for_gain = []
+    for sample in _totals(samples, cells):
+        if min(sample.levels.counts) < FEWEST:
+            continue
+        interval = estimate(sample.levels, method="differences")
+        if interval.high > sample.measure.least:
+            room_for_loss.append(sample)
+        if interval.low < -sample.measure.least:
+            room_for_gain.append(sample)
+
+    confirmed = {cell.measure for cell, change in changes.items() if change.is_confirmed}
+    unbounded = [sample for sample in (*room_for_loss, *room_for_gain) if sample.measure not in confirmed]
+    worsened = [sample for sample in moved if sample.change > 0]
+    return Undecided(
+        titles=_titles(moved + unbounded), may_be_worse=_titles(worsened + room_for_loss), look_worse=_titles(worsened)
+    )
+
+
+def _moved_without_change(samples: Mapping[Cell, Sample], changes: Mapping[Cell, CellChange]) -> Iterator[Sample]:
+    """The whole runs whose mean moved for some users, in a measure and direction that no change has."""
+    found = {(cell.measure, change.word) for cell, change in changes.items()}
+    covered_by_others = {ANSWERED, FAILED, FINAL_OUTAGE}
+    if any(cell.measure is THROUGHPUT for cell in changes):
+        covered_by_others |= {MEDIAN, MEAN}
+    for sample in samples.values():
+        if not sample.covers_all_time or sample.measure in covered_by_others:
+            continue
+        word = "worse" if sample.change > 0 else "better"
+        has_moved = sample.measure is MEAN or abs(sample.change) >= NOTABLE
+        if has_moved and (sample.measure, word) not in found:
+            yield sample
+
+
+def _totals(samples: Mapping[Cell, Sample], cells: Cells) -> Iterator[Sample]:
+    """The whole run of the largest crowds, in each measure that a pass must bound."""
+    of_whole_run = [cell for cell in samples if cell.period.is_whole_run]
+    for cell in of_whole_run:
+        bounded = BOUNDED_IN_CLOSED_LOOP if cells.is_closed_loop(cell.crowd[0]) else BOUNDED_IN_OPEN_LOOP
+        if cell.measure not in bounded:
+            continue
+        crowds = (other.crowd for other in of_whole_run if other.measure is cell.measure)
+        if not any(set(cell.crowd) < set(crowd) for crowd in crowds):
+            yield samples[cell]
+
+
+def _titles(samples: Iterable[Sample]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(sample.measure.title for sample in samples))
