@@ -10,7 +10,7 @@ import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_faulty_file, draw_further_file, draw_incident_file
 
-from splitbrain.experiments.compare.designs.blocks import all_blocks, steps_of
+from splitbrain.experiments.compare.designs.blocks import all_blocks, design_harms_of
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.compare.designs.screen import design_screen
 from splitbrain.experiments.compare.designs.table import design_table
@@ -46,7 +46,7 @@ def drawn_table(number, folder):
 @pytest.mark.parametrize("number", FILES)
 def test_a_block_and_its_cells_have_the_same_facts(number, tmp_path):
     table = drawn_table(number, tmp_path)
-    (steps,) = steps_of(table)
+    (steps,) = design_harms_of(table)
     rows = [row for row in steps.harms.all_rows if row.title != CHECKS]
     blocks = all_blocks(steps)
     for row, block in zip(rows, blocks, strict=True):

@@ -39,7 +39,7 @@ class _CellPair(NamedTuple):
     baseline_text: str  # as the cell displays it
     side_text: str
     is_of_failure: bool  # whether the row is that of a fault
-    parts: Sequence["_CellPair"] = ()  # if the row joins all steps, those of each step
+    steps: Sequence["_CellPair"] = ()  # if the row joins all steps, those of each step
 
 
 class _Candidate(NamedTuple):
@@ -99,7 +99,7 @@ def _pairs_in_table_of_steps(table: HarmTable, columns: _Columns, design: str) -
     # If the same harm may stand in one row for the baseline and in another for the side, a single row would show a
     # difference that the runs don't have.
     if len(table.rows) > 1 and not all(_is_self_contained(row, columns) for row in table.rows):
-        of_steps = [joined._replace(parts=of_steps) for joined in cells_in(_joined_steps(table))]
+        of_steps = [joined._replace(steps=of_steps) for joined in cells_in(_joined_steps(table))]
     of_checks = cells_in(table.checks) if table.checks else []
     return [*cells_in(table.usual), *of_steps, *of_checks]
 
@@ -187,7 +187,7 @@ def _best_quote(finding: Finding, cell_pairs: Sequence[_CellPair], letter: str) 
 
 def _narrowest(cells: _CellPair, contrast: Contrast, read_contrast: Reader) -> _CellPair:
     """The cells of the one step that has the whole contrast of all steps, if there is one; else the cells as given."""
-    alike = [part for part in cells.parts if read_contrast(part.baseline, part.side) == contrast]
+    alike = [step for step in cells.steps if read_contrast(step.baseline, step.side) == contrast]
     return alike[0] if len(alike) == 1 else cells
 
 

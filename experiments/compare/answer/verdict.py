@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.scenarios import cell_records
 
 
-def verdict(comparison: Comparison) -> list[str]:
+def verdict_sentences(comparison: Comparison) -> list[str]:
     """The sentences on the sides, and one on each doubt."""
     doubts = (f"{text[:1].upper()}{text[1:]}." for text in _doubts(comparison))
     return [*sentences(verdicts_of(comparison)), *doubts]
@@ -40,7 +40,7 @@ def _doubts(comparison: Comparison) -> list[str]:
 
 def result(comparison: Comparison) -> str:
     """The verdict as one paragraph."""
-    return " ".join(verdict(comparison))
+    return " ".join(verdict_sentences(comparison))
 
 
 def headline(comparison: Comparison, of: str) -> str:

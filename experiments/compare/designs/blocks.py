@@ -20,53 +20,54 @@ from splitbrain.experiments.results.survival.harm_table import harm_table
 MOST_BLOCKS = 12  # of failures at their places; beyond that, each failure gets one
 
 
-class Steps(NamedTuple):
+class DesignHarms(NamedTuple):
     """The table of harms of some rows of the table of designs."""
 
     rows: Sequence[DesignRow]
     corner: str  # above their names, which are the designs of the table of harms
-    harms: HarmTable
+    table: HarmTable
 
     @property
     def has_many_places(self) -> bool:
-        return len(self.harms.rows) > MOST_BLOCKS and any(row.where for row in self.harms.rows)
+        return len(self.table.rows) > MOST_BLOCKS and any(row.where for row in self.table.rows)
 
 
-def steps_of(table: DesignTable) -> list[Steps]:
+def design_harms_of(table: DesignTable) -> list[DesignHarms]:
     """One entry, unless the sides share several variants, or only some of them ran under scenarios."""
     corner, names = table.short_names
-    names_and_rows_by_kind: dict[tuple[str, bool], list[tuple[str, DesignRow]]] = {}
-    for name, row in zip(names, table.rows, strict=True):
-        names_and_rows_by_kind.setdefault((row.point, row.has_failures), []).append((name, row))
-    steps = []
-    for names_and_rows in names_and_rows_by_kind.values():
-        designs, rows = zip(*names_and_rows, strict=True)
-        steps.append(Steps(rows, corner, _harm_table(rows)._replace(designs=designs)))
-    return steps
+    indexes_by_kind: dict[tuple[str, bool], list[int]] = {}
+    for index, row in enumerate(table.rows):
+        indexes_by_kind.setdefault((row.point, row.has_failures), []).append(index)
+    entries = []
+    for indexes in indexes_by_kind.values():
+        rows = tuple(table.rows[index] for index in indexes)
+        designs = tuple(names[index] for index in indexes)
+        entries.append(DesignHarms(rows, corner, _harm_table(rows)._replace(designs=designs)))
+    return entries
 
 
-def all_blocks(steps: Steps) -> list[Block]:
+def all_blocks(harms: DesignHarms) -> list[Block]:
     """A block for each row of the table of harms."""
-    return [_completed(block, steps) for block in blocks_of(steps.harms)]
+    return [_completed(block, harms) for block in blocks_of(harms.table)]
 
 
-def shown_blocks(steps: Steps) -> list[Block]:
+def shown_blocks(harms: DesignHarms) -> list[Block]:
     """The same, unless the places of the failures make them too many to read."""
-    if not steps.has_many_places:
-        return all_blocks(steps)
-    blocks = blocks_of(steps.harms._replace(rows=()))
-    for _, of_failure in groupby(steps.harms.rows, key=lambda row: (row.names, row.titles)):
+    if not harms.has_many_places:
+        return all_blocks(harms)
+    blocks = blocks_of(harms.table._replace(rows=()))
+    for _, of_failure in groupby(harms.table.rows, key=lambda row: (row.names, row.titles)):
         rows = list(of_failure)
-        blocks.append(worst_place_block(rows, steps.harms) if len(rows) > 1 else block_of(rows[0], steps.harms))
-    return [_completed(block, steps) for block in blocks]
+        blocks.append(worst_place_block(rows, harms.table) if len(rows) > 1 else block_of(rows[0], harms.table))
+    return [_completed(block, harms) for block in blocks]
 
 
-def _completed(block: Block, steps: Steps) -> Block:
+def _completed(block: Block, harms: DesignHarms) -> Block:
     """A block with what only the table of designs knows."""
     if block.title == CALM:
-        block = block._replace(remarks=(*block.remarks, *_first_leaders(steps.rows)))
-    point = steps.rows[0].point
-    return block._replace(title=f"{point}: {block.title}" if point else block.title, corner=steps.corner)
+        block = block._replace(remarks=(*block.remarks, *_first_leaders(harms.rows)))
+    point = harms.rows[0].point
+    return block._replace(title=f"{point}: {block.title}" if point else block.title, corner=harms.corner)
 
 
 def _harm_table(rows: Sequence[DesignRow]) -> HarmTable:

@@ -125,7 +125,7 @@ def _of_results(table: DesignTable) -> Iterator[Criterion]:
 def _of_origins(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
     """The columns of `list` that mean something for a design."""
     values_by_name: dict[str, Sequence[Any]] = {
-        "name": [row.place for row in rows],
+        "name": [row.usual_index for row in rows],
         "when": [min(run.origin.created_ns for run in row.runs) for row in rows],
         "experiment": [row.runs[0].plan.experiment for row in rows],
         "variant": [row.runs[0].plan.variant for row in rows],

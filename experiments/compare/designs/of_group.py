@@ -5,7 +5,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.answer.verdict import outcome_records, verdict
+from splitbrain.experiments.compare.answer.verdict import outcome_records, verdict_sentences
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.screen import table_document
@@ -51,7 +51,7 @@ def verdict_record(comparison: Comparison) -> dict[str, Any]:
     """The verdict as plain values: its `sentences`, and the `outcomes` and the `table` of `compare --json`."""
     released = comparison.with_released_titles()
     table = table_document(comparison)
-    return {"sentences": verdict(released), "outcomes": outcome_records(released), "table": table}
+    return {"sentences": verdict_sentences(released), "outcomes": outcome_records(released), "table": table}
 
 
 def no_verdict(error: Exception) -> dict[str, list[Any]]:

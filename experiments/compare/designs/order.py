@@ -36,7 +36,7 @@ class Orders:
     def indexes(self, keys: Sequence[SortKey]) -> list[int]:
         """The indexes of the rows in the order of these keys. Equal rows are in the usual order."""
         rows = self.table.rows
-        indexes = sorted(range(len(rows)), key=lambda index: rows[index].place)
+        indexes = sorted(range(len(rows)), key=lambda index: rows[index].usual_index)
         for key in reversed(keys):
             criterion = self.criterion(key)
             tiers = self._tiers if criterion.favours_fewer_answers else ()

@@ -71,7 +71,7 @@ class DesignRow(NamedTuple):
     not_run: Sequence[str]  # the titles of the failures that only other rows ran under
     is_spared: bool  # whether the baseline ran under a failure that this row did not
     kept_of: tuple[int, int] = (0, 0)  # how many runs of its side the filters kept, and of how many
-    place: int = 0  # its index before the table is sorted
+    usual_index: int = 0  # its index before the table is sorted
 
     @property
     def filtered_out(self) -> int:
@@ -112,7 +112,7 @@ def rows_of(comparison: Comparison) -> list[DesignRow]:
     rows = []
     for point in _points(comparison):
         rows += _rows_of_point(comparison, point)
-    return [row._replace(place=place) for place, row in enumerate(rows)]
+    return [row._replace(usual_index=index) for index, row in enumerate(rows)]
 
 
 def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:

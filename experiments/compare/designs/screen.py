@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.blocks import Steps, all_blocks, shown_blocks, steps_of
-from splitbrain.experiments.compare.designs.spared_harms import spared_line
+from splitbrain.experiments.compare.designs.absent_harms import absent_harms_line
+from splitbrain.experiments.compare.designs.blocks import DesignHarms, all_blocks, design_harms_of, shown_blocks
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
 from splitbrain.experiments.compare.designs.whole_runs import whole_runs, with_results_first
 from splitbrain.experiments.results.harms.blocks.block import Block
@@ -64,24 +64,24 @@ class DesignScreen(NamedTuple):
 
 def design_screen(table: DesignTable) -> DesignScreen:
     """Without faults, the table of whole runs is the only one."""
-    steps = steps_of(table)
-    blocks = [block for of_rows in steps for block in shown_blocks(of_rows)]
-    notes = [*_on_places(steps), *filter(None, [spared_line(steps), *_on_lag(steps)]), *table.notes]
-    if all(block.title == CALM for block in blocks) and len(steps) == 1:
+    all_harms = design_harms_of(table)
+    blocks = [block for harms in all_harms for block in shown_blocks(harms)]
+    notes = [*_on_places(all_harms), *filter(None, [absent_harms_line(all_harms), *_on_lag(all_harms)]), *table.notes]
+    if all(block.title == CALM for block in blocks) and len(all_harms) == 1:
         calm = blocks[0] if blocks and not table.is_requested else None
         return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note)
     title = ALL_SCENARIOS if any(row.has_failures for row in table.rows) else WHOLE_RUNS
     return DesignScreen(blocks, whole_runs(table, title), notes, table.order_note)
 
 
-def _on_places(steps: Sequence[Steps]) -> list[str]:
+def _on_places(all_harms: Sequence[DesignHarms]) -> list[str]:
     """The notes on the places that the blocks leave out, and on those that were not tried."""
-    notes = [WORST_PLACES] if any(of_rows.has_many_places for of_rows in steps) else []
-    return notes + list(dict.fromkeys(of_rows.harms.sampled for of_rows in steps if of_rows.harms.sampled))
+    notes = [WORST_PLACES] if any(harms.has_many_places for harms in all_harms) else []
+    return notes + list(dict.fromkeys(harms.table.sampled for harms in all_harms if harms.table.sampled))
 
 
-def _on_lag(steps: Sequence[Steps]) -> list[str]:
-    return list(dict.fromkeys(of_rows.harms.lag_sentences for of_rows in steps))
+def _on_lag(all_harms: Sequence[DesignHarms]) -> list[str]:
+    return list(dict.fromkeys(harms.table.lag_sentences for harms in all_harms))
 
 
 def table_document(comparison: Comparison) -> dict[str, Any]:
@@ -90,9 +90,9 @@ def table_document(comparison: Comparison) -> dict[str, Any]:
         comparison = replace(comparison, names=names._replace(titles=names.untagged))
     table = design_table(comparison, with_outcomes=True)
     blocks = []
-    for of_rows in steps_of(table):
-        rows = of_rows.rows
-        for block in all_blocks(of_rows):
+    for harms in design_harms_of(table):
+        rows = harms.rows
+        for block in all_blocks(harms):
             document = block.to_json()
             for row, in_block in zip(rows, document["rows"], strict=True):
                 in_block |= {"title": row.title, "letter": row.letter}

@@ -9,7 +9,7 @@ from rich.text import Text
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Valid
 from splitbrain.experiments.compare.output.picture import LEAST_WIDTH, LEGEND, picture
-from splitbrain.experiments.compare.output.screen import lines_of
+from splitbrain.experiments.compare.output.texts import lines_of
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.text.text_table import GAP, SMALL_GAP, TextTable, natural_width

@@ -5,12 +5,12 @@ from textwrap import indent
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.answer.gate import Gate
-from splitbrain.experiments.compare.answer.verdict import verdict
+from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.screen import design_screen
 from splitbrain.experiments.compare.designs.table import design_table, has_design_table
-from splitbrain.experiments.compare.output import screen
 from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.compare.output.texts import facts, lines_of
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.harms.table.markdown import MEANING as MEANING
 from splitbrain.experiments.results.harms.table.markdown import escaped, markdown_lines
@@ -22,16 +22,16 @@ BOLD = ("worse", "better", "changed")
 
 def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = False, requested: bool = False) -> str:
     """The screen of the terminal, with all rows. The arguments are those of `print_comparison`."""
-    lines = [f"- {escaped(line)}" for line in screen.facts(comparison, full=full)]
+    lines = [f"- {escaped(line)}" for line in facts(comparison, full=full)]
     for title, table in shown_tables(comparison, full=full, gate=gate):
         if title:
             lines += ("", f"**{escaped(title)}**")
         lines += ("", *markdown_lines(table))
-    of_many = None
+    designs = None
     if has_design_table(comparison):
-        of_many = design_screen(design_table(comparison, with_outcomes=gate is not None))
-    if of_many and not full:
-        lines += of_many.block_markdown()
+        designs = design_screen(design_table(comparison, with_outcomes=gate is not None))
+    if designs and not full:
+        lines += designs.block_markdown()
     if full:
         lines += _details(comparison, by_name=requested)
     elif requested and not has_design_table(comparison):
@@ -41,10 +41,10 @@ def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = F
         lines += ("", f"> **Warning:** {escaped(warning)}")
     for note in comparison.notes:
         lines += ("", f"Note: {escaped(note)}")
-    if of_many:
-        lines += of_many.table_markdown()
+    if designs:
+        lines += designs.table_markdown()
     else:
-        for text in verdict(comparison):
+        for text in verdict_sentences(comparison):
             lines += ("", f"**{escaped(text)}**")
     if gate and gate.command:
         lines += ("", "For more seeds:", "", indent(gate.command, "    "))
@@ -72,7 +72,7 @@ def _users(part: Comparison) -> Iterator[str]:
     yield ""
     yield from _head(part.point_title, *(side.title for side in part.sides))
     for section in part.users:
-        for title, cells in screen.lines_of(section):
+        for title, cells in lines_of(section):
             if cells:
                 texts = [f"&emsp;{escaped(title)}", *map(_cell, cells)]
             else:  # the section's heading

@@ -6,15 +6,15 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.compare.answer.gate import Gate
-from splitbrain.experiments.compare.answer.verdict import verdict
+from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.screen import design_screen
 from splitbrain.experiments.compare.designs.table import design_table, has_design_table
 from splitbrain.experiments.compare.output.details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
 from splitbrain.experiments.compare.output.details import STYLES as STYLES
 from splitbrain.experiments.compare.output.details import print_details, print_metrics
-from splitbrain.experiments.compare.output.screen import facts
 from splitbrain.experiments.compare.output.tables import shown_tables
+from splitbrain.experiments.compare.output.texts import facts
 from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.harms.table.layout import MOST_NAMES, table_lines, wrapped
 from splitbrain.experiments.results.harms.table.lines import fitted_lines
@@ -51,7 +51,7 @@ def print_comparison(
             print_lines(out, (Text(), *screen.block_lines(width)))
         ending = screen.table_lines(width)
     else:
-        ending = list(_wrapped(verdict(comparison), width, "bold"))
+        ending = list(_wrapped(verdict_sentences(comparison), width, "bold"))
     print_lines(out, (Text(), *caveats, *ending, *_gate_lines(gate, width)))
 
 

@@ -51,7 +51,7 @@ def sides_text(comparison: Comparison) -> str:
 def verdict(comparison: Comparison) -> Child:
     """The result in a word and in sentences, and why the values may describe the clients."""
     state, words = _state(comparison)
-    first, *others = answer.verdict(comparison)
+    first, *others = answer.verdict_sentences(comparison)
     sign = "±" if words == TRADE_OFF else ""
     return verdicts.banner(state, words, first, [h("p", line) for line in others], sign=sign), warnings(comparison)
 

@@ -197,7 +197,7 @@ def answer_of(
     requested = changes.requested(comparison) if comparison.requested else None
     settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
     if is_of_group:
-        verdict = harms_view.verdict(answer.verdict(comparison))
+        verdict = harms_view.verdict(answer.verdict_sentences(comparison))
         return _banner(results, outcome, problems), verdict, settings, changes.warnings(comparison), requested
     return changes.verdict(comparison), settings, problems, requested
 

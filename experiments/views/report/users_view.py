@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.output.screen import lines_of
+from splitbrain.experiments.compare.output.texts import lines_of
 from splitbrain.experiments.compare.sides.pairing import Side
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.sections import sections_of

@@ -115,14 +115,14 @@ class Ending:
         return remembered_of_runs(runs, inputs, _OfTwo | None, self._compare_two)
 
     def _compare_two(self) -> _OfTwo | None:
-        from splitbrain.experiments.compare.answer.verdict import verdict
+        from splitbrain.experiments.compare.answer.verdict import verdict_sentences
         from splitbrain.experiments.compare.designs.table import has_design_table
         from splitbrain.experiments.compare.output.tables import number_rows
 
         if isinstance(self._compared, Exception) or has_design_table(self._compared):
             return None
         table = number_rows(self._compared)
-        return _OfTwo(verdict(self._compared), _texts_of(table.more), _texts_of(table.beside_captions))
+        return _OfTwo(verdict_sentences(self._compared), _texts_of(table.more), _texts_of(table.beside_captions))
 
 
 def ending_of(done: Sequence[Finished], metrics: Sequence[str] = ()) -> Ending:

@@ -8,7 +8,7 @@ from support.stores.compared_runs import compared, side, stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
-from splitbrain.experiments.compare.answer.verdict import result, verdict
+from splitbrain.experiments.compare.answer.verdict import result, verdict_sentences
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.compare.metrics.measuring import OF_STALE_READS
 from splitbrain.experiments.compare.output.junit import junit
@@ -71,7 +71,7 @@ def test_a_correct_side_that_is_far_slower_is_a_trade_off(seeds: int) -> None:
         [stored(seed, {P50: ms, "availability": share}, verdicts={"linearizable": valid}) for seed in range(seeds)]
         for ms, share, valid in ((1, 0.98, False), (200, 1, True))
     )
-    sentence, *doubts = verdict(compare_sides([Runs("dynamo", a), Runs("raft", b)]))
+    sentence, *doubts = verdict_sentences(compare_sides([Runs("dynamo", a), Runs("raft", b)]))
     assert "raft is a trade-off against dynamo: it passes check linearizable" in sentence
     assert sentence.startswith("In this run") == (seeds == 1)
     assert doubts == ["One seed can't show the noise; run with --repeat 8."] * (seeds == 1)

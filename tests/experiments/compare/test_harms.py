@@ -12,7 +12,7 @@ from splitbrain.experiments.compare import Runs, by_point, compare_sides
 from splitbrain.experiments.compare.answer.doubts import FEW_REQUESTS
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.answer.verdict import result, verdict
+from splitbrain.experiments.compare.answer.verdict import result, verdict_sentences
 from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.compare.output.markdown import markdown
 from splitbrain.experiments.compare.output.tables import shown_tables
@@ -58,9 +58,9 @@ def test_a_slower_failover_is_worse_although_the_timeout_hides_it(runs):
     assert gate.outcome == "failed"
     assert "outage_ms" in [loss.name for loss in verdicts_of(comparison)[0].losses]
     assert phrase in markdown(comparison)
-    assert " ".join(screen(comparison).split()).endswith(" ".join(verdict(comparison)))
+    assert " ".join(screen(comparison).split()).endswith(" ".join(verdict_sentences(comparison)))
     assert [one["kind"] for one in comparison.to_json()["sides"][1]["harms"]] == ["failed"]
-    assert verdict(compared(sides[::-1])[0])[0].startswith("In this run, eager is better")
+    assert verdict_sentences(compared(sides[::-1])[0])[0].startswith("In this run, eager is better")
 
 
 def test_the_usual_numbers_are_shown_without_a_change(runs):
@@ -81,7 +81,7 @@ def test_too_few_requests_leave_the_gate_undecided(runs):
     chaos = [{"at": "4s", "for": "2s", "crash": {"nodes": "n1"}}]
     comparison, gate = compared(by_point(runs(system="dynamo", workload=rare, chaos=chaos, variants=variants)))
     assert (gate.outcome, gate.reason) == ("undecided", FEW_REQUESTS)
-    assert FEW_REQUESTS in verdict(comparison)[-1].lower()
+    assert FEW_REQUESTS in verdict_sentences(comparison)[-1].lower()
 
 
 def test_a_closed_loops_throughput_outvotes_its_median(runs):
@@ -129,7 +129,7 @@ def test_a_difference_from_where_the_first_leader_fell_says_so(runs):
     }
     near, far = by_leader.pop("us-east-1"), by_leader.popitem()[1]
     comparison, _ = compared([Runs("near", [near]), Runs("far", [far])])
-    assert f"first leader fell in {far.summary.first_leader} (near: us-east-1)" in verdict(comparison)[1]
+    assert f"first leader fell in {far.summary.first_leader} (near: us-east-1)" in verdict_sentences(comparison)[1]
 
 
 def test_two_groups_show_only_the_designs_and_failures_that_differ(runs):

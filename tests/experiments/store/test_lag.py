@@ -7,7 +7,7 @@ from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.answer.verdict import verdict
+from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.users.machine_lag import Means, is_due_to_lag
 from splitbrain.experiments.measure import expect
@@ -205,7 +205,7 @@ def test_a_loss_beside_a_gain_that_lag_may_have_made_is_undecided_and_the_revers
     for sides in ([late, unsafe], [unsafe, late]):
         comparison = compare_sides(sides, metrics=[P50], with_shift=False)
         assert [one.outcome for one in verdicts_of(comparison)] == ["undecided"]
-        sentence, doubt = verdict(comparison)
+        sentence, doubt = verdict_sentences(comparison)
         assert "may be a trade-off" in sentence
         assert "chance" not in sentence
         assert doubt == "Only an idle machine can show whether latency p50 changed."

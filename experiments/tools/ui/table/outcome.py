@@ -7,7 +7,7 @@ from pathlib import Path
 from flask import g
 
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.answer.verdict import verdict
+from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.of_group import compare_designs, no_verdict
 from splitbrain.experiments.compare.designs.table import has_design_table
@@ -74,7 +74,7 @@ def _verdict(runs: Sequence[StoredRun]) -> Sequence[Child]:
         return [h("span", "open it for its verdict", cls="remark")]
     try:
         comparison = compare_designs(runs)
-        texts = [_tally(comparison)] if has_design_table(comparison) else verdict(comparison)
+        texts = [_tally(comparison)] if has_design_table(comparison) else verdict_sentences(comparison)
     except (BadRequest, StoreError) as error:
         texts = no_verdict(error)["sentences"]
     return [h("p", text, cls="answer") for text in texts]

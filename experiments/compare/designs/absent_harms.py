@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.compare.designs.blocks import Steps
+from splitbrain.experiments.compare.designs.blocks import DesignHarms
 from splitbrain.experiments.results.harms.table.harm_table import HarmCell
 from splitbrain.experiments.results.overview.readings import ANSWERED, STALE
 from splitbrain.experiments.results.store.harms import Topic
@@ -15,9 +15,9 @@ TITLES: dict[Topic, str] = {
 }
 
 
-def spared_line(steps: Sequence[Steps]) -> str:
+def absent_harms_line(all_harms: Sequence[DesignHarms]) -> str:
     """`in every run: no outage, no stale read`; empty if each harm occurs, or if some runs can't tell."""
-    cells = [cell for of_rows in steps for row in of_rows.harms.all_rows for cell in row.cells]
+    cells = [cell for harms in all_harms for row in harms.table.all_rows for cell in row.cells]
     if any(_is_in_doubt(cell) for cell in cells):
         return ""
     design_cells = [cell.design_cell for cell in cells if cell.design_cell]
