@@ -9,7 +9,9 @@ from typing import Any, NamedTuple
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.compare.answer.sentences import clause, quoted, sentence
+from splitbrain.experiments.compare.answer.clauses import clause
+from splitbrain.experiments.compare.answer.main_findings import worth_a_clause
+from splitbrain.experiments.compare.answer.sentences import sentence
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statements import statements_of
 from splitbrain.experiments.results.harms.table.harm_cells import cell_of, usual_cell
@@ -131,7 +133,7 @@ def _row_lines(measured: MeasuredDesign, width: int, notes: Footnotes) -> Iterat
 
 def _record(trial: Trial, design: Design) -> dict[str, Any]:
     sets, verdict = design.sets_for(trial.values), trial.verdict
-    losses = [clause(loss, verdict.of) for loss in quoted(verdict.losses, verdict.of)] if verdict else []
+    losses = [clause(loss, verdict.of) for loss in worth_a_clause(verdict.losses, verdict.of)] if verdict else []
     return {
         "sets": sets,
         "outcome": trial.outcome,

@@ -1,6 +1,6 @@
 """What keeps a gate from passing although nothing got worse: whatever was not compared."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from splitbrain.experiments.compare.answer.doubts import DUE_TO_LAG
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow
@@ -12,6 +12,7 @@ from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import has_large_lag
 from splitbrain.experiments.results.store.summary import SCHEDULE
@@ -32,43 +33,45 @@ def gaps_by_side(
     """By letter, what was not compared between a side and the baseline. Each line has its remedy.
 
     Args:
+        points: the pairs of each point, by letter.
+        tables: the tables of users, by the id of the run.
+        in_cells: the ids of the runs that need no partner, since a table of scenarios compares them.
         metrics: those to which the user limited the comparison, if any.
     """
-    judged = [row for part in parts for row in part.judged]
+    baseline, *others = sides
     with_unknown_changes = {change.of for part in parts for change in part.due_to_lag}
     gaps = {}
-    for other in sides[1:]:
+    for other in others:
         letter = other.side.letter
-        both = (sides[0].side, other.side)
-        pair = {letter: matched[letter]}
-        points_of_pair = {point: {letter: points[point][letter]} for point in points if letter in points[point]}
-        gaps[letter] = (
-            *missing_cells((sides[0], other), pair, in_cells),
-            *lost_clients((sides[0], other)),
-            *late_machine((sides[0], other), explains_change=letter in with_unknown_changes),
-            *unequal_faults(points_of_pair),
-            *missing_checks(both, [row for row in judged if row.of == letter]),
-            *missing_deliveries(both, pair, tables),
-            *unmeasured_faults(both, points_of_pair, tables),
-            *unjudged_anomalies(other.side, [runs[letter] for runs in points_of_pair.values()], metrics),
+        both = (baseline.side, other.side)
+        judged = [row for part in parts for row in part.judged if row.of == letter]
+        pair_by_point = {point: pairs[letter] for point, pairs in points.items() if letter in pairs}
+        lines = (
+            *missing_partners(baseline, other, matched[letter], in_cells),
+            *lost_clients((baseline, other)),
+            *late_machine((baseline, other), explains_change=letter in with_unknown_changes),
+            *unequal_faults({point: {letter: pair} for point, pair in pair_by_point.items()}),
+            *missing_checks(both, judged),
+            *missing_deliveries(*both, matched[letter], tables),
+            *unmeasured_faults(*both, pair_by_point.values(), tables),
+            *unjudged_anomalies(other.side, pair_by_point.values(), metrics),
         )
-    return {letter: lines for letter, lines in gaps.items() if lines}
+        if lines:
+            gaps[letter] = lines
+    return gaps
 
 
-def missing_cells(
-    sides: Sequence[ComparableSide], matched: Mapping[str, Matched], in_cells: Collection[str]
+def missing_partners(
+    baseline: ComparableSide, side: ComparableSide, pair: Matched, in_cells: Collection[str]
 ) -> Iterator[str]:
-    """A line with the remedy for each side that lacks a cell of another. The runs `in_cells` need no partner."""
-    baseline = sides[0]
-    for compared in sides[1:]:
-        pair = matched[compared.side.letter]
-        for this, other, partnered in ((baseline, compared, pair.a), (compared, baseline, pair.b)):
-            needing_partner = [run for run in this.runs if run.origin.run not in in_cells]
-            if names := unmatched(needing_partner, partnered):
-                yield (
-                    f"{other.side.title} has no run to compare with {listed(names, most=2)}; "
-                    "run both sides with the same variants, scenarios and matrix"
-                )
+    """A line with the remedy for each side that lacks a variant, scenario or matrix point of the other."""
+    for this, other, partnered in ((baseline, side, pair.a), (side, baseline, pair.b)):
+        needing_partner = [run for run in this.runs if run.origin.run not in in_cells]
+        if names := unmatched(needing_partner, partnered):
+            yield (
+                f"{other.side.title} has no run to compare with {listed(names, most=2)}; "
+                "run both sides with the same variants, scenarios and matrix"
+            )
 
 
 def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
@@ -90,7 +93,7 @@ def late_machine(sides: Sequence[ComparableSide], *, explains_change: bool) -> I
         yield DUE_TO_LAG
 
 
-def unjudged_anomalies(side: Side, points: Sequence[Matched], metrics: Sequence[str]) -> Iterator[str]:
+def unjudged_anomalies(side: Side, points: Iterable[Matched], metrics: Sequence[str]) -> Iterator[str]:
     """A line with the remedy, if `metrics` leave out an anomaly that a side has where the baseline has none."""
     if not metrics:
         return
@@ -146,30 +149,31 @@ def _letter_without(check: JudgedRow) -> str:
     return check.of if check.counts_a else "a"
 
 
-def missing_deliveries(
-    sides: Sequence[Side], matched: Mapping[str, Matched], tables: Mapping[str, Table]
-) -> Iterator[str]:
-    """A line for each side that shows no deliveries, although its counterpart does."""
+def missing_deliveries(baseline: Side, side: Side, pair: Matched, tables: Mapping[str, Table]) -> Iterator[str]:
+    """A line if only one of two sides shows deliveries."""
+    baseline_tables, side_tables = _tables_of(pair.a, tables), _tables_of(pair.b, tables)
+    if baseline_tables and side_tables and _has_deliveries(baseline_tables) != _has_deliveries(side_tables):
+        lacking = side if _has_deliveries(baseline_tables) else baseline
+        yield f"{lacking.title} shows no deliveries, so they are not compared"
 
-    def has_deliveries(side_tables: Sequence[Table]) -> bool:
-        return any(table.groups(function=DELIVERY) for table in side_tables)
 
-    pairs = _both_ways(matched, tables)
-    lacking = {letter for letter, this, other in pairs if has_deliveries(other) and not has_deliveries(this)}
-    return (f"{side.title} shows no deliveries, so they are not compared" for side in sides if side.letter in lacking)
+def _has_deliveries(tables: Sequence[Table]) -> bool:
+    return any(table.groups(function=DELIVERY) for table in tables)
 
 
 def unmeasured_faults(
-    sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], tables: Mapping[str, Table]
+    baseline: Side, side: Side, pairs: Iterable[Matched], tables: Mapping[str, Table]
 ) -> Iterator[str]:
-    """A line with the remedy for each side whose measured time leaves out some of another's faults."""
-    short = set()
-    for matched in points.values():
-        uncut = {letter: pair for letter, pair in matched.items() if not has_unequal_times(pair)}
-        short |= {letter for letter, this, other in _both_ways(uncut, tables) if _misses_fault(this, other)}
-    for side in sides:
-        if side.letter in short:
-            yield f"{side.title} is too short for the other side's faults; give both the same `duration` and `warm_up`"
+    """A line with the remedy for each side whose measured time leaves out some of the other's faults."""
+    is_baseline_short = is_side_short = False
+    for pair in pairs:
+        baseline_tables, side_tables = _tables_of(pair.a, tables), _tables_of(pair.b, tables)
+        if baseline_tables and side_tables and not has_unequal_times(pair):
+            is_baseline_short |= _misses_fault(baseline_tables, side_tables)
+            is_side_short |= _misses_fault(side_tables, baseline_tables)
+    for title, is_short in ((baseline.title, is_baseline_short), (side.title, is_side_short)):
+        if is_short:
+            yield f"{title} is too short for the other side's faults; give both the same `duration` and `warm_up`"
 
 
 def _misses_fault(side: Sequence[Table], other: Sequence[Table]) -> bool:
@@ -187,13 +191,5 @@ def _misses_fault(side: Sequence[Table], other: Sequence[Table]) -> bool:
     return False
 
 
-def _both_ways(
-    matched: Mapping[str, Matched], tables: Mapping[str, Table]
-) -> Iterator[tuple[str, list[Table], list[Table]]]:
-    """Each side of each pair that has tables: its letter, its tables, and those of its counterpart."""
-    for letter, pair in matched.items():
-        baseline_tables = [tables[run.origin.run] for run in pair.a if run.origin.run in tables]
-        side_tables = [tables[run.origin.run] for run in pair.b if run.origin.run in tables]
-        if baseline_tables and side_tables:
-            yield "a", baseline_tables, side_tables
-            yield letter, side_tables, baseline_tables
+def _tables_of(runs: Sequence[StoredRun], tables: Mapping[str, Table]) -> list[Table]:
+    return [tables[run.origin.run] for run in runs if run.origin.run in tables]

@@ -3,11 +3,12 @@
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
+from splitbrain.experiments.compare.answer.clauses import clause
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.findings import unjudged_changes
+from splitbrain.experiments.compare.answer.main_findings import worth_a_clause
 from splitbrain.experiments.compare.answer.more_seeds import Options, advised_seeds, command_for_more_seeds
 from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdicts_of
-from splitbrain.experiments.compare.answer.sentences import clause, quoted
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
 from splitbrain.experiments.compare.words import listed
 
@@ -103,7 +104,7 @@ def _failure(verdicts: Sequence[SideVerdict], failing_words: Sequence[str], verb
     if not failures:
         return None
     first, findings = failures[0]
-    cause = quoted(findings, first.of)[0]
+    cause = worth_a_clause(findings, first.of)[0]
     reason = f"{first.side} {clause(cause, first.of)}"
     if cause.is_unearned:
         reason += ", under unequal faults"

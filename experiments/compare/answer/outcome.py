@@ -10,27 +10,29 @@ the first two keep a side from being called better.
 """
 
 from collections.abc import Iterator, Sequence
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments.compare.answer.doubts import (
     FEW_REQUESTS,
     fewest_seeds,
     has_few_requests,
-    lacks_intervals,
     lacks_seeds,
 )
 from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.answer.findings import judged_title
+from splitbrain.experiments.compare.answer.possible_losses import (
+    OF_USERS,
+    TitledRow,
+    titles_that_look_worse,
+    titles_that_may_be_worse,
+)
 from splitbrain.experiments.compare.answer.quotes import quoted_findings
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, Spared
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 
-OF_USERS = "what users saw"
 Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]
-_TitledRow: TypeAlias = tuple[MetricRow, str]  # a metric or an anomaly, and its name for people
 
 
 class OpenQuestion(NamedTuple):
@@ -146,8 +148,7 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], letter: str)
     findings.sort(key=lambda finding: finding.rank)
 
     voting_rows = _voting_rows(parts, letter)
-    undecided_rows = [(row, title) for row, title in voting_rows if row.word in UNDECIDED and not row.looks]
-    possible_losses = [(row, title) for row, title in undecided_rows if _may_be_worse(row)]
+    undecided_rows = [titled for titled in voting_rows if titled.row.word in UNDECIDED and not titled.row.looks]
     unknown = [change for part in parts for change in part.due_to_lag if change.of == letter]
     not_tested = tuple(_clauses_on_spared_steps(parts, letter))
     return SideVerdict(
@@ -157,12 +158,12 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], letter: str)
         findings=_earned(findings),
         not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *_clauses_on_unknowns(parts, letter, voting_rows)),
         undecided=_undecided(parts, letter, undecided_rows),
-        may_be_worse=_titles_of_possible_losses(parts, letter, possible_losses),
+        may_be_worse=titles_that_may_be_worse(parts, letter, undecided_rows),
         seeds=fewest_seeds(comparison, letter),
         is_identical=_is_identical(parts, letter),
         not_tested=not_tested,
         unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
-        look_worse=_titles_of_worse_values(parts, letter, possible_losses),
+        look_worse=titles_that_look_worse(parts, letter, undecided_rows),
         unknown_words=frozenset(change.word for change in unknown if change.is_large),
     )
 
@@ -171,14 +172,14 @@ def _has_side(part: Comparison, letter: str) -> bool:
     return any(side.letter == letter for side in part.sides)
 
 
-def _voting_rows(parts: Sequence[Comparison], letter: str) -> list[_TitledRow]:
+def _voting_rows(parts: Sequence[Comparison], letter: str) -> list[TitledRow]:
     """Each metric and anomaly that enters a side's verdict."""
     titled_rows = []
     for part in parts:
         anomaly_titles = {row: anomaly.title for anomaly, row in part.anomalies}
         for row in part.voting:
             if row.of == letter:
-                titled_rows.append((row, anomaly_titles.get(row) or title_of(row.name)))
+                titled_rows.append(TitledRow(row, anomaly_titles.get(row) or title_of(row.name)))
     return titled_rows
 
 
@@ -195,68 +196,13 @@ def _earned(findings: Sequence[Finding]) -> tuple[Finding, ...]:
     return tuple(earned)
 
 
-def _undecided(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[OpenQuestion, ...]:
+def _undecided(parts: Sequence[Comparison], letter: str, rows: Sequence[TitledRow]) -> tuple[OpenQuestion, ...]:
     """What the users saw, if the seeds can't decide that, and then the metrics of these undecided rows."""
     undecided = []
     if any(lacks_seeds(part, letter) for part in parts):
         undecided.append(OpenQuestion(OF_USERS))
     undecided += [OpenQuestion(title, row.name) for row, title in rows]
     return tuple(dict.fromkeys(undecided))
-
-
-def _may_be_worse(row: MetricRow) -> bool:
-    """Whether the interval of an undecided metric leaves room for a loss that matters."""
-    if not row.better:
-        return False
-    is_always_zero = row.spread_b is not None and not row.spread_b.high
-    if row.better == "lower" and is_always_zero:
-        return False
-    if row.least_is == "absolute":
-        low, high = row.difference_low, row.difference_high
-        lowest_harmless, highest_harmless = -row.least, row.least
-    else:
-        low, high = row.low, row.high
-        lowest_harmless, highest_harmless = 1 / (1 + row.least), 1 + row.least
-    if low is None or high is None:
-        return True
-    return high > highest_harmless if row.better == "lower" else low < lowest_harmless
-
-
-def _titles_of_possible_losses(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[str, ...]:
-    """The measures of users that may be worse, and then the titles of these rows."""
-    titles = []
-    if any(lacks_intervals(part, letter) for part in parts):  # without intervals, any measure may be worse
-        titles.append(OF_USERS)
-    else:
-        for part in parts:
-            if letter in part.undecided:
-                titles += part.undecided[letter].may_be_worse
-    titles += [title for _, title in rows]
-    return tuple(dict.fromkeys(titles))
-
-
-def _titles_of_worse_values(parts: Sequence[Comparison], letter: str, rows: Sequence[_TitledRow]) -> tuple[str, ...]:
-    """The checks, the measures of users, and those of these rows, that show a loss which no test confirms."""
-    titles: list[str] = []
-    for part in parts:
-        for judged in part.judged:
-            if judged.of == letter and judged.word == "unknown" and judged.b is False:
-                titles.append(judged_title(judged))
-        if letter in part.undecided:
-            titles += part.undecided[letter].look_worse
-    titles += [title for row, title in rows if _has_worse_values(row)]
-    return tuple(dict.fromkeys(titles))
-
-
-def _has_worse_values(row: MetricRow) -> bool:
-    """Whether a metric's median is worse by a change that matters, or only the side has what should not occur."""
-    if row.spread_a is None or row.spread_b is None:
-        return False
-    if row.better == "lower" and row.spread_b.high and not row.spread_a.high:
-        return True
-    a, b = row.spread_a.median, row.spread_b.median
-    loss = b - a if row.better == "lower" else a - b
-    return loss > (row.least if row.least_is == "absolute" else row.least * abs(a))
 
 
 def _metric_words(parts: Sequence[Comparison], letter: str) -> set[str]:
@@ -274,25 +220,25 @@ def _is_identical(parts: Sequence[Comparison], letter: str) -> bool:
 def _clauses_on_spared_steps(parts: Sequence[Comparison], letter: str) -> Iterator[str]:
     """A clause for each of the two sides that was spared a step, with the first such step: `raft was not tested`."""
     for spared_letter in ("a", letter):
-        spared_parts, records = [], []
-        for part in parts:
-            for spared in part.spared:
-                if spared.of == letter and spared.side == spared_letter:
-                    spared_parts.append(part)
-                    records.append(spared)
-        if not spared_parts:
+        records = [record for part in parts for record in _spared(part, letter, spared_letter)]
+        if not records:
             continue
-        first_part = spared_parts[0]
+        spared_parts = [part for part in parts if _spared(part, letter, spared_letter)]
         points = listed([part.point_title for part in spared_parts], most=2)
-        where = f" in {points}" if first_part.point else ""
-        side, step = first_part.title(spared_letter), records[0].step
-        if records[0].is_undone_command:  # its cell says why
-            yield f"{side} did not carry out {step.subject if len(spared_parts) == 1 else step.fault}{where}"
+        where = f" in {points}" if spared_parts[0].point else ""
+        side, step = spared_parts[0].title(spared_letter), records[0].step
+        if records[0].is_undone_command:  # its cell in the table of harms says why
+            yield f"{side} did not carry out {step.subject if len(records) == 1 else step.fault}{where}"
         else:
             yield f"{side} was not tested{where} ({step.text})"
 
 
-def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: Sequence[_TitledRow]) -> Iterator[str]:
+def _spared(part: Comparison, letter: str, spared_letter: str) -> list[Spared]:
+    """The step, if any, that one of two sides was spared: the baseline, or the side with this `letter`."""
+    return [record for record in part.spared if record.of == letter and record.side == spared_letter]
+
+
+def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: Sequence[TitledRow]) -> Iterator[str]:
     """A clause for each kind of thing that the runs don't show."""
     if any(has_few_requests(part, letter) for part in parts):
         yield FEW_REQUESTS

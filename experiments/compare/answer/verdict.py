@@ -21,19 +21,19 @@ def _doubts(comparison: Comparison) -> list[str]:
     """At most one clause each on an untested step, on another doubt, and on a single seed."""
     verdicts = verdicts_of(comparison)
     doubts = []
-    for side in verdicts:
-        if side.unearned and side.not_tested:
-            doubts.append(f"not all was compared: {side.not_tested[0]}")
+    for verdict in verdicts:
+        if verdict.unearned and verdict.not_tested:
+            doubts.append(f"not all was compared: {verdict.not_tested[0]}")
             break
 
-    all_have_losses = all(side.outcome in ("trade", "worse") for side in verdicts)
+    all_have_losses = all(verdict.outcome in ("trade", "worse") for verdict in verdicts)
     if grave_doubt := doubt_of(comparison, with_seeds=False):
         doubts.append(grave_doubt)
     elif not all_have_losses:  # more evidence would not make a side with a loss pass
-        gaps = [gap for side in verdicts for gap in side.not_compared]
+        gaps = [gap for verdict in verdicts for gap in verdict.not_compared]
         doubts.append(f"not all was compared: {gaps[0]}" if gaps else doubt_of(comparison))
 
-    if any(side.seeds == 1 and side.findings for side in verdicts):
+    if any(verdict.seeds == 1 and verdict.findings for verdict in verdicts):
         doubts.append(ONE_SEED)
     return [doubt for doubt in dict.fromkeys(doubts) if doubt]
 
@@ -58,7 +58,7 @@ def headline(comparison: Comparison, of: str) -> str:
 
 def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:
     """The verdict on each side as plain values, with its sentence under `text`."""
-    return [{**side.to_json(), "text": sentence(side)} for side in verdicts_of(comparison)]
+    return [{**verdict.to_json(), "text": sentence(verdict)} for verdict in verdicts_of(comparison)]
 
 
 def in_words(comparison: Comparison) -> dict[str, Any]:

@@ -1,19 +1,20 @@
 """Chooses the columns of the table of designs that the JSON and data frames have.
 
-A row is one design. It has a *case* for each failure that it ran under (`design_rows.py`), and shows the value of its
+A row is one design. It has a *case* for each failure that it ran under (`cases.py`), and shows the value of its
 worst case. A *calm* case has no fault. Clients in a *closed loop* wait for each answer before they send again; those
 in an *open loop* send at a fixed rate.
 """
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from typing import Literal
 
-from splitbrain.experiments.compare.designs import values as design_values
-from splitbrain.experiments.compare.designs.best import CLEAR_FACTOR, with_best
-from splitbrain.experiments.compare.designs.rows import Case, DesignRow
-from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value, WorstSeed
-from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
+from splitbrain.experiments.compare.designs import case_values
+from splitbrain.experiments.compare.designs.best import with_best
+from splitbrain.experiments.compare.designs.cases import Case
+from splitbrain.experiments.compare.designs.fewer_answers import CLEAR_FACTOR
+from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value
+from splitbrain.experiments.compare.designs.worst_case import with_worst_seed, worst_case_column
 from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
@@ -41,7 +42,7 @@ def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[Desi
     if len({row.seeds for row in rows}) > 1:
         seed_counts = tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)
         columns.insert(0, DesignColumn("seeds", "seeds", seed_counts))
-    columns += _verdict_columns(rows)
+    columns += _columns_of_checks(rows)
     return [column for column in columns if column.name in requested or _has_text(column.values)]
 
 
@@ -82,10 +83,10 @@ def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
 def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """What the users got: availability, outages and latency, and further columns where they tell something."""
     yield metric_column(ANSWERED, rows)
-    refused = worst_case_column("refused_share", "refused", rows, design_values.refused_value, metric=ANSWERED)
+    refused = worst_case_column("refused_share", "refused", rows, case_values.refused_value, metric=ANSWERED)
     if refused.occurs:
         yield refused
-    yield worst_case_column(NO_ANSWERS, "no answers", rows, design_values.outage_value, metric=OUTAGE)
+    yield worst_case_column(NO_ANSWERS, "no answers", rows, case_values.outage_value, metric=OUTAGE)
     yield metric_column(P50, rows)
     yield metric_column(P99, rows)
     if _throughputs_differ(rows):
@@ -99,11 +100,11 @@ def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
 
 def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """Slowness under faults, for programs; screens have it in their blocks. A whole run's percentiles can hide it."""
-    slow = worst_case_column(SLOW, "slow", rows, design_values.slow_value, metric=ANSWERED)
+    slow = worst_case_column(SLOW, "slow", rows, case_values.slow_value, metric=ANSWERED)
     if slow.occurs:
         yield slow
     if any(_has_harmed_throughput(summary) for summary in _summaries_in(rows)):
-        value_of = design_values.lowest_rate_value
+        value_of = case_values.lowest_rate_value
         yield worst_case_column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
 
 
@@ -118,13 +119,13 @@ def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False
     plans = [run.plan for run in runs_in(rows)]
     title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
     better = metric_definition(name).better
-    value_of = partial(design_values.metric_value, name)
+    value_of = partial(case_values.metric_value, name)
     # A metric that is better in neither direction has no worst case.
     if is_cost or not better or MetricName.parse(name).metric in OF_CALM_RUN:
         calm_values = _calm_values(rows, value_of)
         if _has_text(calm_values):
             calm_values = tuple(
-                _with_worst_seed(value, [(value, "")], row, better=better, metric=name)
+                with_worst_seed(value, row, better=better, metric=name)
                 for value, row in zip(calm_values, rows, strict=True)
             )
             column = DesignColumn(name, f"{title} without a fault", calm_values, better, metric=name, is_calm=True)
@@ -140,83 +141,13 @@ def _calm_values(rows: Sequence[DesignRow], value_of: Callable[[Case], Value]) -
     return ()
 
 
-def worst_case_column(
-    name: str,
-    title: str,
-    rows: Sequence[DesignRow],
-    value_of: Callable[[Case], Value],
-    *,
-    better: Literal["higher", "lower", ""] = "lower",
-    metric: str = "",
-) -> DesignColumn:
-    values = []
-    for row in rows:
-        by_case = [(value_of(case), case) for case in row.cases]
-        by_failure = [(value, case.failure if row.has_failures else "") for value, case in by_case]
-        values.append(_with_worst_seed(_worst_value(by_case, better), by_failure, row, better=better, metric=metric))
-    return DesignColumn(name, title, tuple(values), better, metric)
-
-
-def _with_worst_seed(
-    shown: Value, by_failure: Sequence[tuple[Value, str]], row: DesignRow, *, better: str, metric: str
-) -> Value:
-    """A value with the worst seed under any failure, if that is worse by a change of `metric` that matters."""
-    seeds: list[WorstSeed] = []
-    for value, failure in by_failure:
-        seeds += (WorstSeed(seed_value, failure) for seed_value in value.seed_values)
-    if not seeds or not better or shown.number is None or is_set_by_arrivals(metric, row.runs):
-        return shown
-    sign = -1 if better == "higher" else 1
-    worst = max(seeds, key=lambda seed: sign * seed.value.number)
-    is_stated = worst.value.text == shown.text or worst.value.number == shown.where_lost
-    if is_stated or not differs_enough(metric, shown.number, worst.value.number):
-        return shown
-    shown_failure = next(failure for value, failure in by_failure if value.seed_values is shown.seed_values)
-    if shown.note and worst.failure == shown_failure:  # the note names it already
-        worst = worst._replace(failure="")
-    return shown._replace(worst=worst)
-
-
-def _worst_value(by_case: Sequence[tuple[Value, Case]], better: str) -> Value:
-    """The value of a row's worst case, with the name of its failure unless all cases are alike.
-
-    A loss or a failed check also tells where else it occurs: `3 (machine down; also 2 others)`.
-    """
-    measured = [(value, case) for value, case in by_case if value.text]
-    if not measured:
-        return Value()
-
-    worst, worst_case = max(measured, key=lambda value_and_case: _badness(*value_and_case, better=better))
-    distinct_texts = {value.whole_text for value, _ in measured}
-    if len(distinct_texts) == 1 and len(measured) == len(by_case):
-        return worst
-    also_bad = [case.failure for value, case in measured if value.is_bad and case is not worst_case]
-    if not also_bad:
-        return worst.noted(worst_case.failure)
-    others = also_bad[0] if len(also_bad) == 1 else f"{len(also_bad)} others"
-    return worst.noted(f"{worst_case.failure}; also {others}")
-
-
-def _badness(value: Value, case: Case, *, better: str) -> tuple[float, ...]:
-    """A key that sorts the worst case last.
-
-    Among equal numbers, an unknown result is the worse one, and then one with a note such as `2 of 5 runs`. The calm
-    case wins a tie, so that no failure is blamed for what also happens without one.
-    """
-    number = value.number or 0
-    if better == "higher":
-        number = -number
-    is_unknown = value.number is None
-    return value.is_bad, number, value.where_lost or 0, is_unknown, bool(value.note), case.is_calm
-
-
 def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
     """Whether the rows' throughputs differ enough to deserve a column."""
     first_runs = [row.runs[0] for row in rows]
     has_one_load = len({_load_of(run) for run in first_runs}) == 1
     if has_one_load and not any(is_closed_loop(run) for run in first_runs):
         return False  # the throughput would only repeat the availability, with the noise of arrivals
-    values = [design_values.metric_value(THROUGHPUT, _calm_or_first_case(row)) for row in rows]
+    values = [case_values.metric_value(THROUGHPUT, _calm_or_first_case(row)) for row in rows]
     rates_ops_s = [value.number for value in values if value.number is not None]
     return bool(rates_ops_s) and max(rates_ops_s) > CLEAR_FACTOR * min(rates_ops_s)
 
@@ -238,16 +169,16 @@ def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     losses: list[ItemHarm] = []
     for row in rows:
         for case in row.cases:
-            losses += design_values.losses_in(case).keys()
+            losses += case_values.losses_in(case).keys()
     for loss in dict.fromkeys(losses):
         title = f"{loss.item}s {loss.fate}"
-        yield worst_case_column(title, title, rows, partial(design_values.loss_value, loss), metric=LOST)
+        yield worst_case_column(title, title, rows, partial(case_values.loss_value, loss), metric=LOST)
     for anomaly in anomalies_in(runs_in(rows)):
         if not anomaly.item_harm:
             yield metric_column(anomaly.name, rows)
 
 
-def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+def _columns_of_checks(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
     summaries = _summaries_in(rows)
     passed = passed_checks(rows)
@@ -255,14 +186,14 @@ def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     for check in checks:
         if check not in passed:
             title = f"check {check}"
-            column = worst_case_column(title, title, rows, partial(design_values.check_value, check))
+            column = worst_case_column(title, title, rows, partial(case_values.check_value, check))
             yield column._replace(kind="check", subject=check)
     for text in _failed_expectations(summaries):
-        value_of = partial(design_values.expectation_value, text)
+        value_of = partial(case_values.expectation_value, text)
         column = worst_case_column(f"expect {text}", expectation_words(text), rows, value_of)
         yield column._replace(kind="expectation", subject=column.title)
     if any(summary.untested_steps for summary in summaries):
-        yield worst_case_column("not tested", _untested_title(summaries), rows, design_values.untested_value)
+        yield worst_case_column("not tested", _untested_title(summaries), rows, case_values.untested_value)
 
 
 def _untested_title(summaries: Sequence[Summary]) -> str:

@@ -50,12 +50,12 @@ class Criterion(NamedTuple):
 def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
     """By each name and title, what can be read from a table and from its drawing by `whole_runs`."""
     # The shown columns come first: under scenarios, their p99 is another than that for programs.
-    own = [*map(_of_column, (*table.shown, *table.columns)), *_of_settings(table), *_of_results(table)]
-    own += _of_origins(table.rows)
+    of_table = [*map(_of_column, (*table.shown, *table.columns)), *_of_settings(table), *_of_results(table)]
+    of_table += _of_origins(table.rows)
     criteria: dict[str, Criterion] = {}
-    for criterion in own:
+    for criterion in of_table:
         criteria.setdefault(criterion.name, criterion)
-    for criterion in own:
+    for criterion in of_table:
         criteria.setdefault(criterion.title, criterion)
     for heading, criterion in _of_drawing(table, drawn):
         criteria.setdefault(heading, criterion)
@@ -150,7 +150,13 @@ def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) 
     heading = _heading(group, column)
     numbers = [entry.number for entry in column.entries]
     if source is None:
-        return Criterion(heading, heading, numbers, group.name == USUAL_THROUGHPUT, group.name == USUAL_LATENCY)
+        return Criterion(
+            heading,
+            heading,
+            numbers,
+            is_higher_better=group.name == USUAL_THROUGHPUT,
+            favours_fewer_answers=group.name == USUAL_LATENCY,
+        )
     if group.name != WORST_SEED:
         return _of_column(source)
     # A worst seed is blank if it is much like the median.

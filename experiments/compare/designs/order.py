@@ -3,9 +3,9 @@
 from collections.abc import Collection, Sequence
 from functools import cached_property
 
-from splitbrain.experiments.compare.designs.best import tiers_by_answers
 from splitbrain.experiments.compare.designs.columns import anomaly_columns
 from splitbrain.experiments.compare.designs.criteria import Criterion, criteria_of, find_criterion
+from splitbrain.experiments.compare.designs.fewer_answers import tiers_by_answers
 from splitbrain.experiments.compare.designs.screen import design_screen
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.designs.values import DesignColumn

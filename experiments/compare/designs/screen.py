@@ -66,7 +66,7 @@ def design_screen(table: DesignTable) -> DesignScreen:
     """Without faults, the table of whole runs is the only one."""
     all_harms = design_harms_of(table)
     blocks = [block for harms in all_harms for block in shown_blocks(harms)]
-    notes = [*_on_places(all_harms), *filter(None, [absent_harms_line(all_harms), *_on_lag(all_harms)]), *table.notes]
+    notes = [*_notes_on_blocks(all_harms), *table.notes]
     if all(block.title == CALM for block in blocks) and len(all_harms) == 1:
         calm = blocks[0] if blocks and not table.is_requested else None
         return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note)
@@ -74,14 +74,15 @@ def design_screen(table: DesignTable) -> DesignScreen:
     return DesignScreen(blocks, whole_runs(table, title), notes, table.order_note)
 
 
-def _on_places(all_harms: Sequence[DesignHarms]) -> list[str]:
-    """The notes on the places that the blocks leave out, and on those that were not tried."""
-    notes = [WORST_PLACES] if any(harms.has_many_places for harms in all_harms) else []
-    return notes + list(dict.fromkeys(harms.table.sampled for harms in all_harms if harms.table.sampled))
-
-
-def _on_lag(all_harms: Sequence[DesignHarms]) -> list[str]:
-    return list(dict.fromkeys(harms.table.lag_sentences for harms in all_harms))
+def _notes_on_blocks(all_harms: Sequence[DesignHarms]) -> list[str]:
+    """The notes on the places that are left out or were not tried, on harms that nobody has, and on lag."""
+    notes = []
+    if any(harms.has_many_places for harms in all_harms):
+        notes.append(WORST_PLACES)
+    notes += dict.fromkeys(harms.table.sampled for harms in all_harms)
+    notes.append(absent_harms_line(all_harms))
+    notes += dict.fromkeys(harms.table.lag_sentences for harms in all_harms)
+    return [note for note in notes if note]
 
 
 def table_document(comparison: Comparison) -> dict[str, Any]:

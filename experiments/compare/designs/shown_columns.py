@@ -4,17 +4,12 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 
 from splitbrain.experiments.compare.designs.best import with_best
-from splitbrain.experiments.compare.designs.columns import metric_column, runs_in, worst_case_column
+from splitbrain.experiments.compare.designs.case_values import failed_value, time_served_value
+from splitbrain.experiments.compare.designs.columns import metric_column, runs_in
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.time_served import time_served_share
-from splitbrain.experiments.compare.designs.values import (
-    NO_ANSWERS,
-    SLOW,
-    DesignColumn,
-    Value,
-    failed_value,
-    time_served_value,
-)
+from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value
+from splitbrain.experiments.compare.designs.worst_case import worst_case_column
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.define.plan.actors import workloads_of
@@ -65,10 +60,13 @@ def _failed_in_all(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The failed requests of a whole run, if a reader would otherwise have to add those of several blocks."""
     if any(row.has_failures for row in rows):
         return
-    cells_with_failures = ([cell for cell in row.cases[0].cells if cell.on("failed")] for row in rows)
-    if any(len(cells) > 1 for cells in cells_with_failures):
+    if any(_count_cells_with_failed_requests(row) > 1 for row in rows):
         values = tuple(failed_value(row.cases[0]) for row in rows)
         yield with_best(DesignColumn(FAILED, "failed", values, better="lower"), rows)
+
+
+def _count_cells_with_failed_requests(row: DesignRow) -> int:
+    return sum(1 for cell in row.cases[0].cells if cell.on("failed"))
 
 
 def _is_needless(column: DesignColumn, *, has_scenarios: bool) -> bool:

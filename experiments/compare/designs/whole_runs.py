@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from splitbrain.experiments.compare.answer.sentences import NO_VALUE
+from splitbrain.experiments.compare.answer.clauses import NO_VALUE
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, DesignColumn, Value
@@ -64,8 +64,10 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
 def _runs_kept(table: DesignTable) -> Iterator[Group]:
     """How many runs of each design the filters kept, if some design lost any."""
     if any(row.filtered_out for row in table.rows):
-        counts = [row.kept_of for row in table.rows]
-        entries = (Entry(f"{kept} of {total}", kept, "unsure" if kept < total else "") for kept, total in counts)
+        entries = []
+        for row in table.rows:
+            text = f"{row.kept_runs} of {row.kept_runs + row.filtered_out}"
+            entries.append(Entry(text, row.kept_runs, "unsure" if row.filtered_out else ""))
         yield single_column(RUNS_KEPT, RUNS_KEPT, entries)
 
 

@@ -70,10 +70,10 @@ def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name
     if not rows:
         return
     out.print()
-    table = _metrics(rows, titles, names)
+    table = _metrics_table(rows, titles, names)
     width_with_small_gaps = natural_width(out, table) - (GAP - SMALL_GAP) * (len(table.columns) - 1)
     if width_with_small_gaps > out.width:
-        table = _metrics(rows, titles, names, to="..\n")
+        table = _metrics_table(rows, titles, names, to="..\n")
     out.print(table)
     for row in rows:
         if words.remark(row):
@@ -81,7 +81,7 @@ def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name
 
 
 def _print_pair(out: Console, comparison: Comparison, letter: str) -> None:
-    """The percentiles and unchanged verdicts of one side and the baseline."""
+    """The percentiles and unchanged checks of one side and the baseline."""
     titles = (comparison.title("a"), comparison.title(letter))
     points = [row for row in comparison.shift if row.of == letter]
     if points and not comparison.identical:
@@ -93,12 +93,12 @@ def _print_pair(out: Console, comparison: Comparison, letter: str) -> None:
     out.print()
     same = [row for row in comparison.judged if row.of == letter and row.word in ("same", "not comparable")]
     method = f"{words.statistic(comparison)} {words.footnote(comparison, letter)}".strip()
-    for remark in (*_same(same, titles), method, words.hidden(comparison, letter)):
+    for remark in (*_unchanged_checks(same, titles), method, words.hidden(comparison, letter)):
         if remark:
             out.print(remark)
 
 
-def _metrics(
+def _metrics_table(
     rows: Sequence[MetricRow], titles: Sequence[str], names: Mapping[str, str], *, to: str = ".."
 ) -> TextTable:
     """A table of the metrics, grouped by their classification. `to` stands between the ends of a range."""
@@ -110,32 +110,32 @@ def _metrics(
             spreads = row.spread_a, row.spread_b
             medians = (words.median_text(spread, row.unit) for spread in spreads)
             table.add_row(Padding(names[row.name], (0, 0, 0, 2)), *medians, words.change(row), words.interval(row))
-            ranges = [_narrow(words.range_text(spread, row.unit)).replace("..", to) for spread in spreads]
+            ranges = [_narrow_ranges(words.range_text(spread, row.unit)).replace("..", to) for spread in spreads]
             if any(ranges):
                 table.add_row("", *ranges, style="dim")
     return table
 
 
-def _narrow(ranges: str) -> str:
+def _narrow_ranges(ranges: str) -> str:
     """Ranges as files write them, `83.77..89.57%`, so that the table fits 80 columns."""
     return ranges.replace("% to ", "..").replace(" to ", "..").replace(", ", "\n")
 
 
-def _same(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Iterator[str]:
-    """The unchanged verdicts, one line per outcome; with each side's count if only some runs have a violation."""
-    names_by_outcome: dict[str, list[str]] = {}
+def _unchanged_checks(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Iterator[str]:
+    """The unchanged checks, one line per result; with each side's count if only some runs have a violation."""
+    names_by_result: dict[str, list[str]] = {}
     for row in rows:
         if row.word == "not comparable" and row.kind == "expect":
             yield words.one_sided(row, titles)
         elif row.word == "not comparable" or row.p is not None:
             yield f"{row.name}: {words.both_judgements(row, titles)}"
         else:
-            names_by_outcome.setdefault(_outcome(row.b), []).append(row.name)
-    for outcome, names in names_by_outcome.items():
-        yield f"{outcome} on both: {', '.join(names)}"
+            names_by_result.setdefault(_result_word(row.b), []).append(row.name)
+    for result, names in names_by_result.items():
+        yield f"{result} on both: {', '.join(names)}"
 
 
-def _outcome(valid: Valid) -> str:
+def _result_word(valid: Valid) -> str:
     if valid == "unknown":
         return "unknown"
     return "passed" if valid else "failed"

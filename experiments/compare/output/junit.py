@@ -5,11 +5,11 @@ from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from splitbrain.experiments.compare import words
+from splitbrain.experiments.compare.answer.clauses import clause
 from splitbrain.experiments.compare.answer.doubts import FEW_REQUESTS, has_few_requests
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.quotes import quoted_findings
-from splitbrain.experiments.compare.answer.sentences import clause
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
 
 UNCLEAR = ("too few runs to say", "no noise estimate", "unknown", "not comparable")
@@ -17,7 +17,7 @@ NOT_XML = re.compile(r"[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]"
 
 
 def junit(comparison: Comparison, gate: Gate | None = None) -> bytes:
-    """One test case per verdict and metric, one for the users, and one suite per side and point that is compared."""
+    """One test case per check and metric, one for the users, and one suite per side and point that is compared."""
     root = ElementTree.Element("testsuites", name="splitbrain compare")
     names = {side.letter: side.name for side in comparison.sides}
     not_compared = {verdict.of: verdict.not_compared for verdict in verdicts_of(comparison)}
@@ -45,7 +45,7 @@ def junit(comparison: Comparison, gate: Gate | None = None) -> bytes:
 
 
 def _add_results(suite: ElementTree.Element, comparison: Comparison, part: Comparison, letter: str) -> None:
-    """Add a case for each of a side's verdicts and metrics, and one for its users."""
+    """Add a case for each of a side's checks, expectations and metrics, and one for its users."""
     titles = (part.title("a"), part.title(letter))
     for judged in part.judged:
         if judged.of == letter:

@@ -54,17 +54,17 @@ def _span(rows: Sequence[ShiftRow]) -> float:
 
 def _bar(row: ShiftRow, span: float) -> str:
     """A line of the scale: `|` is no change, `o` the change, `-` its interval; an arrow marks a clipped end."""
-    cells = [" "] * COLUMNS
+    characters = [" "] * COLUMNS
     if row.low and row.high:
         for column in range(_column_of(row.low, span), _column_of(row.high, span) + 1):
-            cells[column] = "-"
+            characters[column] = "-"
         if log(row.low) < -span:
-            cells[0] = "<"
+            characters[0] = "<"
         if log(row.high) > span:
-            cells[-1] = ">"
-    cells[COLUMNS // 2] = "|"
-    cells[_column_of(row.ratio, span)] = "o"
-    return "".join(cells)
+            characters[-1] = ">"
+    characters[COLUMNS // 2] = "|"
+    characters[_column_of(row.ratio, span)] = "o"
+    return "".join(characters)
 
 
 def _column_of(ratio: float, span: float) -> int:

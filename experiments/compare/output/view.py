@@ -9,7 +9,7 @@ from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.screen import design_screen
-from splitbrain.experiments.compare.designs.table import design_table, has_design_table
+from splitbrain.experiments.compare.designs.table import ShortNames, design_table, has_design_table
 from splitbrain.experiments.compare.output.details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
 from splitbrain.experiments.compare.output.details import STYLES as STYLES
 from splitbrain.experiments.compare.output.details import print_details, print_metrics
@@ -37,9 +37,12 @@ def print_comparison(
     print_lines(out, _wrapped(facts(comparison, full=full), width))
     lines_of = table_lines if full else fitted_lines
     for title, table in shown_tables(comparison, full=full, gate=gate):
-        naming, table = _with_short_names(comparison, table)
-        print_lines(out, (Text(), *_wrapped([title], width, "bold"), *_wrapped([naming], width, "dim")))
-        print_lines(out, lines_of(table, width))
+        print_lines(out, (Text(), *_wrapped([title], width, "bold")))
+        if short := _short_names(comparison, table):
+            print_lines(out, _wrapped([f"by {short.corner}:"], width, "dim"))
+            print_lines(out, lines_of(table._replace(designs=short.names), width))
+        else:
+            print_lines(out, lines_of(table, width))
     if full:
         print_details(out, comparison, by_name=requested)
     elif requested and not has_design_table(comparison):
@@ -63,19 +66,16 @@ def _gate_lines(gate: Gate | None, width: int) -> Iterator[Text]:
     yield from _wrapped([str(gate)], width, "bold")
 
 
-def _with_short_names(comparison: Comparison, table: HarmTable) -> tuple[str, HarmTable]:
-    """Shorten the long titles of many sides to the values of their settings, such as `3/true`.
-
-    Returns: a line that names those settings (`by nodes/pre_vote:`), or "" if the titles stay; and the table.
-    """
+def _short_names(comparison: Comparison, table: HarmTable) -> ShortNames | None:
+    """The values of many sides' settings, such as `3/true`, if their titles are too long for a table of harms."""
     names = comparison.names
     if not names or any(names.labels) or names.usual or table.designs != names.titles:
-        return "", table
+        return None
     if not has_design_table(comparison) or max(map(len, table.designs)) < MOST_NAMES:
-        return "", table
-    values = zip(*(setting.texts for setting in names.settings), strict=True)
-    naming = "/".join(setting.title for setting in names.settings)
-    return f"by {naming}:", table._replace(designs=tuple(map("/".join, values)))
+        return None
+    texts_by_side = zip(*(setting.texts for setting in names.settings), strict=True)
+    corner = "/".join(setting.title for setting in names.settings)
+    return ShortNames(corner, tuple(map("/".join, texts_by_side)))
 
 
 def _caveats(comparison: Comparison, width: int, *, full: bool) -> list[Text]:

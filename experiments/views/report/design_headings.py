@@ -22,7 +22,7 @@ def sort_button(text: str, key: SortKey, orders: Orders) -> Markup:
     data = {}
     for is_descending, direction in DIRECTIONS.items():
         keys = [SortKey(key.name, is_descending)]
-        places = [orders.table.rows[index].place for index in orders.indexes(keys)]
+        places = [orders.table.rows[index].usual_index for index in orders.indexes(keys)]
         data[direction] = {"places": places, "note": orders.note(keys)}
     return h(
         "button",

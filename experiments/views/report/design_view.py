@@ -30,7 +30,7 @@ def design_view(
     for row in band.rows:
         (index,) = row.designs
         name = h("th", _failure_mark(failures[index]), name_of(row), scope="row")
-        rows.append(h("tr", name, _entries(band, row), data_place=table.rows[index].place))
+        rows.append(h("tr", name, _entries(band, row), data_place=table.rows[index].usual_index))
     has_best = any(entry.style == "best" for row in band.rows for entry in row.entries)
     legend = "; ".join(text for text, is_needed in ((BEST, has_best), (FAILED, any(failures))) if is_needed)
     return h(

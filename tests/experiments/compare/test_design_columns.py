@@ -6,13 +6,14 @@ from support.stores.compared_runs import PLAN, compared, stored
 from support.stores.made_harms import EVERYONE, failover, grave, harm, run, users
 
 from splitbrain.experiments.compare.answer import contrasts
+from splitbrain.experiments.compare.designs.case_values import outage_value
+from splitbrain.experiments.compare.designs.cases import Case, _case_of_failure
 from splitbrain.experiments.compare.designs.columns import columns_of
-from splitbrain.experiments.compare.designs.rows import Case, DesignRow, _case_of_failure
+from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.shown_columns import shown_columns
 from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.compare.designs.values import outage_value
 from splitbrain.experiments.compare.designs.whole_runs import whole_runs
-from splitbrain.experiments.compare.output.tables import _row_of_metric
+from splitbrain.experiments.compare.output.usual_numbers import _row_of_metric
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end, periods_of, whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import VERSION, Impact

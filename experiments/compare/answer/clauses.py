@@ -1,0 +1,109 @@
+"""Puts one finding into a clause, such as `answers reads in 1.4 ms, not 360 ms`."""
+
+from math import inf
+
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.users.measures import (
+    ANSWERED,
+    DOWNTIME,
+    FAILED,
+    FAILOVER,
+    FINAL_OUTAGE,
+    MEAN,
+    MEDIAN,
+    REFUSED,
+    SERVED,
+    STALE,
+    TAIL,
+    THROUGHPUT,
+)
+from splitbrain.experiments.compare.words import versus
+from splitbrain.experiments.measure.metrics import metric_definition
+
+NO_VALUE = "-"
+
+# The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's. `{versus}` is `not` or `against`.
+FORMS = {
+    DOWNTIME: "serves {b} of {requests} in time, {versus} {a}",  # a downtime is quoted as the share served
+    SERVED: "serves {b} of {requests} in time, {versus} {a}",
+    ANSWERED: "answers {b} of {requests}, {versus} {a}",
+    REFUSED: "refuses {b} of {requests}, {versus} {a}",
+    FAILED: "fails {b} of {requests}, {versus} {a}",
+    FINAL_OUTAGE: "never recovers, with no answers {for_users} in the last {b}",
+    FAILOVER: "has outages of {b}, {versus} {a}",
+    THROUGHPUT: "completes {b} {for_users}, {versus} {a}",
+    MEDIAN: "answers {users} in {b}, {versus} {a}",
+    TAIL: "has a p99 of {b} {for_users}, {versus} {a}",
+    MEAN: "has a mean latency of {b} {for_users}, {versus} {a}",
+    STALE: "has {b} stale reads {among_users}, {versus} {a}",
+}
+RECOVERY_FORM = "recovers, while the baseline has no answers {for_users} in the last {a}"
+WITHOUT_FIGURES = "is {word} in {title} {for_users}"
+COUNT_FORM = "has {b} {title}, {versus} {a}"
+NUMBER_FORM = "changes {title} from {a} to {b} {for_users}"  # for a count
+OTHER_FORM = "has {title} of {b} {for_users}, {versus} {a}"
+
+
+def clause(finding: Finding, letter: str) -> str:
+    """What the side with this letter does, such as `answers reads in 1.4 ms, not 360 ms`."""
+    if finding.quote:
+        return finding.quote.clause
+    text = _clause_on_check(finding) if finding.kind in ("check", "expect") else _clause_on_values(finding, letter)
+    if finding.when:
+        text += f", {finding.when}"
+    elif finding.measure not in (None, FINAL_OUTAGE) and not finding.is_calm:
+        text += ", over the whole run"
+    if finding.in_runs:
+        text += f", {finding.in_runs}"
+
+    remarks = []
+    if finding.point:
+        remarks.append(finding.point)
+    if finding.users and finding.has_others and finding.word == "worse":
+        remarks.append("others are affected too")
+    if remarks:
+        text += f" ({'; '.join(remarks)})"
+    return text
+
+
+def _clause_on_check(finding: Finding) -> str:
+    """A clause on a check or an expectation: `fails check linearizable in 5 of its runs, not 1`."""
+    baseline_failures, side_failures = finding.values
+    name = finding.title if finding.kind == "check" else f'the expectation "{finding.title}"'
+    if baseline_failures and side_failures:
+        return f"fails {name} in {side_failures} of its runs, not {baseline_failures}"
+    if side_failures:
+        return f"fails {name}"
+    return f"passes {name}, while the baseline fails it" if finding.in_runs else f"passes {name}"
+
+
+def _clause_on_values(finding: Finding, letter: str) -> str:
+    """A clause on a metric or on what users saw: `completes 48/s, not 90/s`."""
+    users = finding.users
+    text = _form(finding, letter).format(
+        word=finding.word,
+        versus=versus(has_lag=finding.has_lag),
+        a=finding.texts.get("a", NO_VALUE),
+        b=finding.texts.get(letter, NO_VALUE),
+        title=finding.subject,
+        users=users,
+        requests=users or "requests",
+        for_users=f"for {users}" if users else "",
+        among_users=f"among {users}" if users else "",
+    )
+    # An empty field leaves a stray space behind.
+    return " ".join(text.split()).replace(" ,", ",")
+
+
+def _form(finding: Finding, letter: str) -> str:
+    if not finding.has_figures(letter):
+        return WITHOUT_FIGURES
+    if finding.measure is FINAL_OUTAGE and finding.word == "better":
+        return RECOVERY_FORM
+    if finding.measure and inf not in finding.values:  # an infinite latency reads `no answer`, which fits none of FORMS
+        return FORMS[finding.measure]
+    if finding.is_of_safety:
+        return COUNT_FORM
+    if finding.metric and metric_definition(finding.metric).unit == "count":
+        return NUMBER_FORM
+    return OTHER_FORM

@@ -1,0 +1,99 @@
+"""Chooses the findings that a sentence states, out of the many that say much the same."""
+
+from collections.abc import Sequence
+
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.outcome import SideVerdict
+from splitbrain.experiments.compare.users.measures import (
+    ANSWERED,
+    DOWNTIME,
+    FAILED,
+    FAILOVER,
+    FINAL_OUTAGE,
+    MEAN,
+    MEDIAN,
+    REFUSED,
+    SERVED,
+    TAIL,
+    THROUGHPUT,
+)
+
+MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it
+
+# The measures of one subject, the most familiar first. They tend to move together, so a sentence quotes only one.
+AVAILABILITY = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FINAL_OUTAGE, FAILOVER)
+SPEED = (MEDIAN, THROUGHPUT, TAIL, MEAN)
+
+
+def halves(verdict: SideVerdict, most: int = MOST_CLAUSES) -> tuple[list[Finding], list[Finding]]:
+    """The findings of a side's sentence: those before its `but`, and the losses after it, if it has gains too."""
+    before_but = _leading_findings(verdict)[:most]
+    if not verdict.gains:
+        return before_but, []
+    if not verdict.losses:
+        return before_but, worth_a_clause(verdict.contrary, verdict.of)[:most]
+    losses = worth_a_clause(verdict.losses, verdict.of)
+    after_but = losses[:most]
+    # A loss on the same subject as a quoted gain is never left out, since the gain alone would mislead.
+    gained_subjects = {_subject(gain) for gain in before_but}
+    after_but += [loss for loss in losses[most:] if _subject(loss) in gained_subjects]
+    return before_but, after_but
+
+
+def _leading_findings(verdict: SideVerdict) -> list[Finding]:
+    """The findings that may open a sentence: the gains, or else the losses, other changes, or one possible change."""
+    if not verdict.gains:
+        return worth_a_clause(verdict.losses or verdict.confirmed("changed") or verdict.possible[:1], verdict.of)
+    gains = worth_a_clause(verdict.gains, verdict.of)
+    # A gain in one window that no row of the table shows may only be a harm that came at another time.
+    solid_gains = [gain for gain in gains if gain.quote or not gain.when]
+    return solid_gains or gains
+
+
+def worth_a_clause(findings: Sequence[Finding], letter: str) -> list[Finding]:
+    """The findings that are worth a clause: one on each subject, and no two that would read the same."""
+    with_figures = [finding for finding in findings if finding.has_figures(letter)]
+    # What users saw comes before the cluster's own time to recover.
+    ordered = sorted(with_figures or findings, key=lambda finding: finding.measure is FAILOVER)
+    by_subject: dict[object, list[Finding]] = {}
+    for finding in ordered:
+        by_subject.setdefault(_subject(finding), []).append(finding)
+
+    by_wording = {}
+    for findings_on_subject in by_subject.values():
+        plainest = _plainest(findings_on_subject)
+        wording = plainest.quote.clause if plainest.quote else plainest.label
+        by_wording[wording] = plainest
+    return list(by_wording.values())
+
+
+def _subject(finding: Finding) -> object:
+    """A key that is equal for findings which say much the same to a reader."""
+    if finding.measure is FAILOVER and finding.quote:  # the time to a new leader is worth a clause of its own
+        return FAILOVER
+    if finding.measure in AVAILABILITY:
+        return AVAILABILITY
+    if finding.measure in SPEED:
+        return SPEED
+    if finding.anomaly:
+        return finding.anomaly
+    if finding.kind == "check":  # all checks are one subject
+        return "checks"
+    return finding.kind, finding.name
+
+
+def _plainest(findings: Sequence[Finding]) -> Finding:
+    """The finding on a subject that is easiest to follow, among those at least half as large as the first.
+
+    One that the table shows is preferred, then one that needs no fault, and then one with a familiar measure.
+    """
+    candidates = [finding for finding in findings if finding.size >= findings[0].size / 2]
+    if in_table := [finding for finding in candidates if finding.quote]:
+        candidates = in_table
+    if without_faults := [finding for finding in candidates if finding.is_calm]:
+        candidates = without_faults
+    for measure in (*AVAILABILITY, *SPEED):
+        for finding in candidates:
+            if finding.measure is measure:
+                return finding
+    return candidates[0]

@@ -1,0 +1,270 @@
+"""Reads one value of the table of designs from a case: the runs of one design under one failure, one for each seed.
+
+A case also has *cells*, those of the table of harms (`harms/cells/`), which state such things as `no answers 2 s`.
+Outages, slowness and losses are read from the cells, seed by seed. A value is the median over all seeds.
+"""
+
+from collections.abc import Mapping, Sequence
+from math import ceil, inf
+from statistics import median
+from typing import Protocol
+
+from splitbrain.experiments.compare.designs.cases import Case
+from splitbrain.experiments.compare.designs.values import SeedValue, Value, metric_text
+from splitbrain.experiments.compare.metrics.anomalies import Stated, is_counted, stated_by
+from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
+from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
+from splitbrain.experiments.results.harms.cells import words
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms, median_count, median_harm
+from splitbrain.experiments.results.harms.cells.run_cell import RunCell, topics_of
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_in
+from splitbrain.experiments.results.harms.table.harm_table import checks_losses
+from splitbrain.experiments.results.overview.check_results import (
+    EXPECTED_FAILURE,
+    FAILED,
+    UNEXPECTED_PASS,
+    UNKNOWN,
+    result_word,
+)
+from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
+from splitbrain.experiments.results.overview.results import results_by_check
+from splitbrain.experiments.results.overview.user_rows import refused_share
+from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store.lag import has_lag, lag_range
+
+NONE_FOUND = "none found"  # the text of a count of 0 that is only a lower bound
+RESULT_TEXTS = {
+    FAILED: "fails",
+    EXPECTED_FAILURE: "fails, as expected",
+    UNEXPECTED_PASS: UNEXPECTED_PASS,
+    UNKNOWN: UNKNOWN,
+}
+"""The text for each result of a check or an expectation, except a pass. The worst comes first."""
+
+
+class _Format(Protocol):
+    """Writes a number with its unit."""
+
+    def __call__(self, number: float, *, is_bound: bool) -> str: ...
+
+
+def metric_value(name: str, case: Case) -> Value:
+    """The median of a metric over the seeds. It is a bound if it is mostly lag."""
+    summaries = [summary for _, summary in case.runs if name in summary.metrics]
+    seed_values = [SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)) for run in summaries]
+    value = _median_value(seed_values, _like_metric(name))
+
+    ends = lag_range(name, summaries) if any(map(has_lag, summaries)) else None
+    if ends and ends.bound:
+        text = bounded(metric_text(name, ends.measured), is_bound=value.is_bound, lag_bound=ends.bound)
+        value = value._replace(text=text, without_lag=ends.best)
+    if name == LOST and not all(counts_all_losses(seed_value.summary.metrics) for seed_value in seed_values):
+        text = f"at least {value.text}" if value.number else NONE_FOUND
+        value = value._replace(text=text, is_bound=True)
+    return _of_some_runs(value, len(seed_values), case)
+
+
+def refused_value(case: Case) -> Value:
+    """The share of requests that a service refused."""
+    seed_values = [SeedValue(summary, refused_share(summary)) for _, summary in case.runs]
+    return _median_value(seed_values, _like_metric(ANSWERED))
+
+
+def time_served_value(shares_by_run: Mapping[str, float | None], case: Case) -> Value:
+    """The share of time in which a closed loop was served. `shares_by_run` has it by the id of each run."""
+    seed_values = []
+    for _, summary in case.runs:
+        if (share := shares_by_run[summary.run]) is not None:
+            seed_values.append(SeedValue(summary, share))
+    return _of_some_runs(_median_value(seed_values, _like_metric(ANSWERED)), len(seed_values), case)
+
+
+def failed_value(case: Case) -> Value:
+    """The requests that were due and got no answer. The cells leave out those that fail without a fault too."""
+    seed_values = []
+    for _, summary in case.runs:
+        metrics = summary.metrics
+        if ANSWERED in metrics:
+            due = metrics.get("operations", 0) + metrics.get("unsent", 0)
+            seed_values.append(SeedValue(summary, round(due * (1 - metrics[ANSWERED]))))
+    return _of_some_runs(_median_value(seed_values, _count_text), len(seed_values), case)
+
+
+def slow_value(case: Case) -> Value:
+    """The share of all requests that the case's cells call slow, in open loops."""
+    seed_values = []
+    for index, (_, summary) in enumerate(case.runs):
+        slow_requests = sum(_slow_requests(cell.run_cells[index]) for cell in case.cells)
+        all_requests = max(1, slow_requests, summary.metrics.get("operations", 0))
+        seed_values.append(SeedValue(summary, slow_requests / all_requests))
+    return _median_value(seed_values, _like_metric(STALE))
+
+
+def _slow_requests(run_cell: RunCell) -> int:
+    """A harm with a throughput is that of a closed loop, and `lowest_rate_value` shows it."""
+    return sum(harm.count for harm in run_cell.of_kinds("slow") if harm.throughput_ops_s is None)
+
+
+def lowest_rate_value(case: Case) -> Value:
+    """The lowest throughput of a closed loop that the case's cells state, or else that of the whole run."""
+    seed_values = []
+    for index, (_, summary) in enumerate(case.runs):
+        run_cells = [cell.run_cells[index] for cell in case.cells]
+        rates_ops_s: list[float] = []
+        for run_cell in run_cells:
+            rates_ops_s += _harmed_rates_ops_s(run_cell)
+        rates_ops_s += run_cells[0].impact.usual_throughputs_ops_s.values()
+        if rates_ops_s:
+            whole_run_ops_s = summary.metrics.get(THROUGHPUT, inf)
+            seed_values.append(SeedValue(summary, min(*rates_ops_s, whole_run_ops_s)))
+    return _median_value(seed_values, _like_metric(THROUGHPUT))
+
+
+def _harmed_rates_ops_s(run_cell: RunCell) -> list[float]:
+    """The throughputs that a cell states for one seed, during its outage or its slowness."""
+    rates_ops_s = []
+    for phrase in topics_of(run_cell).values():
+        if phrase.topic in ("outage", "slow") and phrase.harm.throughput_ops_s is not None:
+            rates_ops_s.append(phrase.harm.throughput_ops_s)
+    return rates_ops_s
+
+
+def _median_value(seed_values: Sequence[SeedValue], text_of: _Format) -> Value:
+    """The median of some seeds' values; an empty value if there are none."""
+    numbers = [seed_value.number for seed_value in seed_values]
+    are_bounds = [seed_value.is_bound for seed_value in seed_values]
+    spread = over_seeds(numbers, are_bounds)
+    if spread is None:
+        return Value()
+    return Value(
+        text=text_of(spread.median, is_bound=spread.median_is_bound),
+        number=spread.median,
+        seed_values=tuple(seed._replace(text=text_of(seed.number, is_bound=seed.is_bound)) for seed in seed_values),
+        is_bound=spread.median_is_bound,
+    )
+
+
+def _like_metric(name: str) -> _Format:
+    return lambda number, is_bound: bounded(metric_text(name, number), is_bound=is_bound)
+
+
+def _length_text(number: float, *, is_bound: bool) -> str:
+    return bounded(words.length_text(number) if number else "0 s", is_bound=is_bound)
+
+
+def _count_text(number: float, *, is_bound: bool) -> str:
+    """As in a cell, a half is rounded up."""
+    return f"at least {ceil(number):,}" if is_bound else f"{ceil(number):,}"
+
+
+def outage_value(case: Case) -> Value:
+    """The time without answers, under all steps together, of the users who had the most: `2.1 s (in eu, 3 bursts)`."""
+    periods = case.periods
+    seed_values = []
+    outages = []
+    for index, (_, summary) in enumerate(case.runs):
+        if outage := longest_outage_in(DesignCell((cell.run_cells[index],)) for cell in periods):
+            outages.append(outage)
+            seed_values.append(SeedValue(summary, outage.length_ms, outage.harm.lasts_to_end))
+        elif summary.impact and summary.impact.users:
+            seed_values.append(SeedValue(summary, 0))
+    value = _median_value(seed_values, _length_text)
+    if value.number:
+        harms = [outage.harm for outage in outages]
+        value = value.noted(outages[0]._replace(harm=median_harm(harms)).whom)
+        bursts = median_count([harm.bursts for harm in harms] + [0] * (len(seed_values) - len(harms)))
+        if bursts > 1:
+            value = value.noted(f"{bursts:,} bursts")
+    return _of_some_runs(value, len(seed_values), case)
+
+
+def losses_in(case: Case) -> dict[Stated, list[TopicHarms]]:
+    """For each kind of loss or doubling, the phrases that state it at the end of a case. Proven ones come first."""
+    phrases_by_loss: dict[Stated, list[TopicHarms]] = {}
+    for phrase in case.at_the_end.topics:
+        if loss := stated_by(phrase.harm):
+            phrases_by_loss.setdefault(loss, []).append(phrase)
+    return phrases_by_loss
+
+
+def loss_value(loss: Stated, case: Case) -> Value:
+    """The count of one kind of loss or doubling: `12`, `0 (12 in 2 of 5 runs)`, `12 may be` or `not checked`."""
+    counts = (_loss_of_seed(loss, run_cell) for run_cell in case.at_the_end.run_cells)
+    seed_values = [count for count in counts if count is not None]
+    value = _median_value(seed_values, _count_text)
+    phrases = losses_in(case).get(loss)
+    if not phrases:
+        return value if len(seed_values) == len(case.runs) else Value("not checked")
+    phrase = phrases[0]
+    if phrase.harm.is_unknown:
+        return _of_some_runs(Value(f"{phrase.total:,} may be" if phrase.total else UNKNOWN), phrase.runs, case)
+    as_in_cell = _count_text(phrase.total, is_bound=phrase.harm.is_lower_bound)
+    where_lost = median(in_run.total for in_run in phrase.by_run)
+    value = value._replace(is_bad=True, where_lost=where_lost, text_where_lost=as_in_cell)
+    value = _of_some_runs(value, phrase.runs, case)
+    if len(phrase.by_run) < len(seed_values):
+        return value._replace(note=f"{as_in_cell} in {value.note}")
+    return value
+
+
+def _loss_of_seed(loss: Stated, run_cell: RunCell) -> SeedValue | None:
+    """None if the run can't tell, or did not look."""
+    harms = [harm for harm in run_cell.harms if stated_by(harm) == loss]
+    if proven := [harm for harm in harms if not harm.is_unknown]:
+        return SeedValue(
+            run_cell.summary, sum(harm.count for harm in proven), any(harm.is_lower_bound for harm in proven)
+        )
+    is_checked = loss.kind == "doubled" or checks_losses([run_cell.run])
+    if harms or not is_checked or not is_counted(loss, run_cell.run):
+        return None
+    return SeedValue(run_cell.summary, 0)
+
+
+def check_value(name: str, case: Case) -> Value:
+    """The worst result of a check in any run."""
+    results = [results_by_check(summary).get(name) for _, summary in case.runs]
+    return _worst_result_value(results, case)
+
+
+def expectation_value(text: str, case: Case) -> Value:
+    """The worst result of an expectation in any run."""
+    results = [_result_of_expectation(text, summary) for _, summary in case.runs]
+    return _worst_result_value(results, case)
+
+
+def _result_of_expectation(text: str, summary: Summary) -> str | None:
+    for expectation in summary.expect:
+        if expectation.text == text:
+            return result_word(expectation.holds)
+    return None
+
+
+def _worst_result_value(result_of_each_run: Sequence[str | None], case: Case) -> Value:
+    """The worst result, such as `fails (2 of 5 runs)`. Its number is the share of results that fail."""
+    results = [result for result in result_of_each_run if result]
+    if not results:
+        return Value()
+    failed_share = (results.count(FAILED) + results.count(EXPECTED_FAILURE)) / len(results)
+    for result, text in RESULT_TEXTS.items():
+        if result in results:
+            value = Value(text) if result == UNKNOWN else Value(text, failed_share, is_bad=True)
+            return _of_some_runs(value, results.count(result), case)
+    return Value("passes", 0)
+
+
+def untested_value(case: Case) -> Value:
+    """The faults of the steps that some run did not test."""
+    incomplete_runs = [summary for _, summary in case.runs if summary.untested_steps]
+    if not incomplete_runs:
+        return Value("none", 0)
+    steps = [step for summary in incomplete_runs for step in summary.untested_steps]
+    faults = list(dict.fromkeys(step.fault for step in steps))
+    return _of_some_runs(Value(words.some(faults), len(faults), is_bad=True), len(incomplete_runs), case)
+
+
+def _of_some_runs(value: Value, count: int, case: Case) -> Value:
+    """A value that says `2 of 5 runs`, unless the count is none of the runs, or all."""
+    if not 0 < count < len(case.runs):
+        return value
+    return value._replace(in_runs=f"in {count}/{len(case.runs)} runs").noted(f"{count} of {len(case.runs)} runs")

@@ -1,0 +1,113 @@
+"""Divides the runs of each design into *cases*: one for each failure that it ran under, at each place.
+
+A *failure* is a scenario with faults, such as `machine down`, or a variant that differs only in its faults.
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.define.plan.scenarios import (
+    has_fault_variants,
+    row_title,
+    scenario_of,
+)
+from splitbrain.experiments.results.harms.cells.design_cell import (
+    DesignCell,
+    at_the_end,
+    before_faults,
+    periods_of,
+    whole,
+)
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.table.harm_table import BEYOND_CALM, FAULTS
+from splitbrain.experiments.results.harms.table.schedule_table import table_by_fault
+from splitbrain.experiments.results.store import StoredRun
+
+
+class Case(NamedTuple):
+    """The runs of a side under one failure at one place, one for each seed. Without scenarios, a side has one case."""
+
+    failure: str  # its title; without scenarios, the titles of all steps
+    is_calm: bool  # whether it is the case without a fault
+    runs: Sequence[Run]
+    cells: Sequence[DesignCell]  # in the table of harms: those of the requests, and then `at_the_end`
+    is_by_step: bool = False  # whether each step of the schedule has a cell of its own
+
+    @property
+    def at_the_end(self) -> DesignCell:
+        """The cell with the checks and the losses."""
+        return self.cells[-1]
+
+    @property
+    def periods(self) -> Sequence[DesignCell]:
+        """Its cells, with one for all steps together. Without faults, that has what follows a change of load."""
+        if self.is_by_step:
+            return periods_of(self.runs)
+        first_plan, _ = self.runs[0]
+        return self.cells if first_plan.chaos else [*self.cells, whole(self.runs)]
+
+
+def cases_by_letter(runs_by_letter: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
+    """Each side's cases: one for each failure, or a single one if all its runs have the same schedule."""
+    all_plans = [run.plan for runs in runs_by_letter.values() for run in runs]
+    variants_are_failures = has_fault_variants(all_plans)
+    cases: dict[str, list[Case]] = {}
+    sides_with_one_schedule: dict[str, list[Run]] = {}
+    for letter, stored_runs in runs_by_letter.items():
+        runs_of_failures = _split_by_failure(stored_runs, variants_are_failures=variants_are_failures)
+        if len(runs_of_failures) == 1:
+            sides_with_one_schedule[letter] = runs_of_failures[0]
+        else:
+            cases[letter] = [_case_of_failure(runs) for runs in runs_of_failures]
+    if sides_with_one_schedule:
+        cases |= _cases_by_step(sides_with_one_schedule)
+    return cases
+
+
+def _split_by_failure(runs: Sequence[StoredRun], *, variants_are_failures: bool) -> list[list[Run]]:
+    """The runs that have a summary, in one list for each scenario and place, or for each variant that is a failure."""
+    runs_by_failure: dict[str, list[Run]] = {}
+    for run in runs:
+        if not run.summary:
+            continue
+        if scenario := scenario_of(run.plan):
+            failure = f"{scenario.selector} {scenario.setup}"
+        elif variants_are_failures:
+            failure = str(run.plan.variant)
+        else:
+            failure = ""
+        runs_by_failure.setdefault(failure, []).append(Run(run.plan, run.summary))
+    return list(runs_by_failure.values())
+
+
+def _cases_by_step(runs_by_letter: Mapping[str, list[Run]]) -> dict[str, list[Case]]:
+    """The single case of each of these sides, with a cell for each step of its schedule.
+
+    The sides share one table of harms, because its rows depend on all their schedules.
+    """
+    table = table_by_fault(runs_by_letter)
+    step_titles = ", ".join(row.title for row in table.rows if row.title not in (FAULTS, BEYOND_CALM))
+    request_rows = [row for row in table.all_rows if row is not table.checks]
+    cases = {}
+    for column, (letter, runs) in enumerate(runs_by_letter.items()):
+        design_cells = [row.cells[column].design_cell for row in request_rows]
+        cells = [design_cell for design_cell in design_cells if design_cell]
+        cells.append(at_the_end(runs))
+        first_plan, _ = runs[0]
+        cases[letter] = [Case(step_titles, is_calm=not first_plan.chaos, runs=runs, cells=cells, is_by_step=True)]
+    return cases
+
+
+def _case_of_failure(runs: Sequence[Run]) -> Case:
+    """The case of the runs of one scenario, or of one variant that is a failure."""
+    plans = [plan for plan, _ in runs]
+    first_plan = plans[0]
+    if scenario := scenario_of(first_plan):
+        title = row_title(plans)
+        # A baseline with a setup has other settings than the design, so it can't stand for the design.
+        is_calm = scenario.is_calm or (scenario.is_baseline and not scenario.setup)
+    else:
+        title = str(first_plan.variant)
+        is_calm = not first_plan.chaos
+    requests_cell = whole(runs) if first_plan.chaos else before_faults(runs)
+    return Case(title, is_calm, runs, cells=[requests_cell, at_the_end(runs)])

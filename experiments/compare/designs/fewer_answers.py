@@ -1,0 +1,120 @@
+"""Finds the designs that answer clearly fewer requests than another, and so may merely look fast.
+
+A latency covers only the answered requests. Clients in a *closed loop* wait for each answer before they send again;
+those in an *open loop* send at a fixed rate.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from itertools import permutations, product
+from statistics import median
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.experiments.compare.designs.cases import Case
+from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.results.overview.readings import ANSWERED, THROUGHPUT
+from splitbrain.experiments.results.overview.user_rows import refused_share
+from splitbrain.experiments.results.store import Summary
+
+FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
+# Among many designs nearly each answers 1% fewer than some other, so that limit would rank them by availability alone.
+RANKING_FEWER_SHARE = 0.05
+CLEAR_FACTOR = 1.1  # two throughputs clearly differ if one is more than this many times the other
+
+_BySeed: TypeAlias = Mapping[int, Summary]
+
+
+class _Answers(NamedTuple):
+    """What tells how many requests a row answers."""
+
+    clients: int | None  # in closed loops; None if all its loops are open
+    by_failure: Mapping[str, _BySeed]  # each at its worst place
+
+
+def answering_fewer(indexes: Collection[int], rows: Sequence[DesignRow]) -> set[int]:
+    """Those of some rows that answer clearly fewer requests than another of them."""
+    answers = {index: _answers_of(rows[index]) for index in indexes}
+    return {index for index, other in permutations(indexes, 2) if _answers_fewer(answers[index], answers[other])}
+
+
+def tiers_by_answers(rows: Sequence[DesignRow]) -> list[int]:
+    """A tier for each row, from 0. One that answers clearly fewer requests than another of its point has a later tier.
+
+    Two rows may each answer fewer than the other, under different failures. So the next tier is always that of the
+    rows that the fewest of the remaining ones surpass.
+    """
+    answers = [_answers_of(row) for row in rows]
+    indexes_by_point: dict[str, set[int]] = {}
+    for index, row in enumerate(rows):
+        indexes_by_point.setdefault(row.point, set()).add(index)
+
+    tiers = [0] * len(rows)
+    for indexes in indexes_by_point.values():
+        surpassed_by: dict[int, set[int]] = {index: set() for index in indexes}
+        for index, other in permutations(indexes, 2):
+            if _answers_fewer(answers[index], answers[other], by_share=RANKING_FEWER_SHARE):
+                surpassed_by[index].add(other)
+        remaining = indexes
+        while remaining:
+            counts = {index: len(surpassed_by[index] & remaining) for index in remaining}
+            fewest = min(counts.values())
+            remaining = {index for index in remaining if counts[index] > fewest}
+            for index in remaining:
+                tiers[index] += 1
+    return tiers
+
+
+def _answers_of(row: DesignRow) -> _Answers:
+    return _Answers(_clients_of_closed_loops(row), _worst_case_by_failure(row))
+
+
+def _answers_fewer(row: _Answers, other: _Answers, *, by_share: float = FEWER_SHARE) -> bool:
+    """Whether a row answers clearly fewer requests than another under any failure, each at its worst place."""
+    # Fewer clients send fewer requests, so rates count only between closed loops of one size.
+    by_rate = row.clients is not None and row.clients == other.clients
+
+    cases, other_cases = row.by_failure, other.by_failure
+    pairs = [(case, other_cases[failure]) for failure, case in cases.items() if failure in other_cases]
+    for by_seed, other_by_seed in pairs or product(cases.values(), other_cases.values()):
+        if _has_fewer_answers(by_seed, other_by_seed, by_share=by_share, by_rate=by_rate):
+            return True
+    return False
+
+
+def _worst_case_by_failure(row: DesignRow) -> dict[str, _BySeed]:
+    cases_by_failure: dict[str, list[Case]] = {}
+    for case in row.cases:
+        cases_by_failure.setdefault(case.failure, []).append(case)
+    worst_cases: dict[str, _BySeed] = {}
+    for failure, cases in cases_by_failure.items():
+        worst = min(cases, key=lambda case: _median_share_answered([summary for _, summary in case.runs]))
+        worst_cases[failure] = {summary.seed: summary for _, summary in worst.runs}
+    return worst_cases
+
+
+def _clients_of_closed_loops(row: DesignRow) -> int | None:
+    """The number of a row's clients that are in closed loops; None if all its loops are open."""
+    counts = [workload.clients for workload in workloads_of(row.runs[0].plan) if not workload.is_open]
+    return sum(counts) if counts else None
+
+
+def _has_fewer_answers(by_seed: _BySeed, other_by_seed: _BySeed, *, by_share: float, by_rate: bool) -> bool:
+    """Whether some runs answer `by_share` fewer of their requests than others, or with `by_rate` fewer in a second.
+
+    If they share some seeds, only those count.
+    """
+    shared_seeds = by_seed.keys() & other_by_seed.keys()
+    summaries = [by_seed[seed] for seed in shared_seeds or by_seed]
+    other_summaries = [other_by_seed[seed] for seed in shared_seeds or other_by_seed]
+    if _median_share_answered(summaries) <= _median_share_answered(other_summaries) - by_share:
+        return True
+    return by_rate and CLEAR_FACTOR * _median_rate_ops_s(summaries) < _median_rate_ops_s(other_summaries)
+
+
+def _median_share_answered(summaries: Sequence[Summary]) -> float:
+    """A refusal does not count as an answer here."""
+    return median(summary.metrics.get(ANSWERED, 1) - refused_share(summary) for summary in summaries)
+
+
+def _median_rate_ops_s(summaries: Sequence[Summary]) -> float:
+    return median(summary.metrics.get(THROUGHPUT, 0) for summary in summaries)

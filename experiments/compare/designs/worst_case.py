@@ -1,0 +1,91 @@
+"""A column in which each design has the value of its worst case (`cases.py`), and beside it its worst seed."""
+
+from collections.abc import Callable, Sequence
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare.designs.cases import Case
+from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.values import DesignColumn, Value, WorstSeed
+from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
+
+
+class _CaseValue(NamedTuple):
+    case: Case
+    value: Value
+
+
+def worst_case_column(
+    name: str,
+    title: str,
+    rows: Sequence[DesignRow],
+    value_of: Callable[[Case], Value],
+    *,
+    better: Literal["higher", "lower", ""] = "lower",
+    metric: str = "",
+) -> DesignColumn:
+    """A column with each row's worst `value_of` any case. The other arguments are those of `DesignColumn`."""
+    values = tuple(_value_of_row(row, value_of, better=better, metric=metric) for row in rows)
+    return DesignColumn(name, title, values, better, metric)
+
+
+def with_worst_seed(median: Value, row: DesignRow, *, better: str, metric: str) -> Value:
+    """A value with the worst of its own seeds, if that is worse by a change of `metric` that matters."""
+    seeds = [WorstSeed(seed_value) for seed_value in median.seed_values]
+    return median._replace(worst=_worst_seed(seeds, median, row, better=better, metric=metric))
+
+
+def _value_of_row(row: DesignRow, value_of: Callable[[Case], Value], *, better: str, metric: str) -> Value:
+    """The value of a row's worst case, with the name of its failure, and the worst seed under any failure."""
+    of_all_cases = [_CaseValue(case, value_of(case)) for case in row.cases]
+    measured = [of_case for of_case in of_all_cases if of_case.value.text]
+    if not measured:
+        return Value()
+    worst = max(measured, key=lambda of_case: _badness(of_case, better=better))
+    shown = worst.value
+    are_all_alike = len(measured) == len(of_all_cases) and len({value.whole_text for _, value in measured}) == 1
+    if not are_all_alike:
+        shown = shown.noted(_failures_text(worst.case, measured))
+
+    seeds = []
+    for case, value in of_all_cases:
+        is_named_in_note = bool(shown.note) and case.failure == worst.case.failure
+        failure = case.failure if row.has_failures and not is_named_in_note else ""
+        seeds += [WorstSeed(seed_value, failure) for seed_value in value.seed_values]
+    return shown._replace(worst=_worst_seed(seeds, shown, row, better=better, metric=metric))
+
+
+def _badness(of_case: _CaseValue, *, better: str) -> tuple[float, ...]:
+    """A key that sorts the worst case last.
+
+    Among equal numbers, an unknown result is the worse one, and then one with a note such as `2 of 5 runs`. The calm
+    case wins a tie, so that no failure is blamed for what also happens without one.
+    """
+    case, value = of_case
+    number = value.number or 0
+    if better == "higher":
+        number = -number
+    is_unknown = value.number is None
+    return value.is_bad, number, value.where_lost or 0, is_unknown, bool(value.note), case.is_calm
+
+
+def _failures_text(worst: Case, measured: Sequence[_CaseValue]) -> str:
+    """The worst failure. A loss or a failed check also tells where else it occurs: `machine down; also 2 others`."""
+    also_bad = [case.failure for case, value in measured if value.is_bad and case is not worst]
+    if not also_bad:
+        return worst.failure
+    others = also_bad[0] if len(also_bad) == 1 else f"{len(also_bad)} others"
+    return f"{worst.failure}; also {others}"
+
+
+def _worst_seed(
+    seeds: Sequence[WorstSeed], shown: Value, row: DesignRow, *, better: str, metric: str
+) -> WorstSeed | None:
+    """The worst of some seeds; None unless it is worse than the shown value by a change of `metric` that matters."""
+    if not seeds or not better or shown.number is None or is_set_by_arrivals(metric, row.runs):
+        return None
+    worst_of = min if better == "higher" else max
+    worst = worst_of(seeds, key=lambda seed: seed.value.number)
+    is_shown = worst.value.text == shown.text or worst.value.number == shown.where_lost
+    if is_shown or not differs_enough(metric, shown.number, worst.value.number):
+        return None
+    return worst

@@ -1,0 +1,144 @@
+"""The rows of numbers that a table of two sides has whatever the verdict is, such as availability and latency."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.experiments.compare.answer.findings import (
+    findings_of,
+    is_shown_as_range,
+    judged_texts,
+    judged_title,
+    metric_texts,
+    metric_title,
+)
+from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
+from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
+from splitbrain.experiments.compare.users.measures import ANSWERED, LARGE, LATENCIES
+from splitbrain.experiments.compare.words import change
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.metric_titles import short_value
+from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds, bounded
+from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL, as_in_cells
+
+Texts: TypeAlias = Mapping[str, str]  # the text of each side, by its letter
+
+
+class NumberRow(NamedTuple):
+    """A row with the values of a metric, or with the results of a check or an expectation."""
+
+    subject: str  # what it is about: `availability`
+    title: str  # the subject with any remarks: `availability, with refusals (kill)`
+    texts: Texts
+
+
+def usual_numbers(
+    comparison: Comparison, parts: Sequence[Comparison], *, has_cells: bool, with_named: bool
+) -> list[NumberRow]:
+    """The rows that a table has whatever the verdict is. A table of several scenarios has only those of the first."""
+    part = parts[0]
+    has_named = with_named and len(parts) == 1
+    where = f" ({part.point_title})" if len(parts) > 1 else ""
+    metric_names = _usual_metrics(part)
+    if has_named:
+        metric_names += part.named
+
+    rows = []
+    for name in dict.fromkeys(metric_names):
+        if row := _row_of_metric(comparison, part, name):
+            rows.append(row._replace(title=row.title + where))
+    if has_named:
+        rows += _rows_of_checks(part, has_cells=has_cells)
+    return rows
+
+
+def _usual_metrics(part: Comparison) -> list[str]:
+    """The metrics that get a row if users are judged. Elections and stale reads get one only if a side has some."""
+    if not part.matched:
+        return []
+    names = list(USUAL)
+    if not _occurs(part, ELECTIONS):
+        names.remove(ELECTIONS)
+    if _occurs(part, STALE):
+        names.append(STALE)
+    return as_in_cells(names, (run.summary for sides in part.matched.values() for run in (*sides.a, *sides.b)))
+
+
+def _occurs(part: Comparison, metric: str) -> bool:
+    return any(row.name == metric and (row.a or row.b) for row in part.metrics)
+
+
+def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> NumberRow | None:
+    """Both sides' values of a metric, the second with its change: `72 ms`, `90 ms (+25.0%)`. None if it has none."""
+    row = next((row for row in part.metrics if row.name == name), None)
+    if row is None:
+        return None
+    texts = metric_texts(part, row)
+    if not texts:
+        return None
+    has_change = texts.get(row.of) != texts.get("a") and change(row)
+    for letter, spread in (("a", row.spread_a), (row.of, row.spread_b)):
+        notes = [_change_text(part, row)] if has_change and letter == row.of else []
+        if spread and not is_shown_as_range(row) and not is_set_by_arrivals(name, comparison.runs.get(letter, ())):
+            worst = _worst_seed_text(name, spread)
+            if worst and worst != texts[letter]:
+                notes.append(f"worst seed {worst}")
+        if notes:
+            texts[letter] += f" ({'; '.join(notes)})"
+
+    subject = metric_title(part, row)
+    title = with_margin(subject, name, plans_of(comparison))
+    if name == ANSWERED.metric and _has_refusals(part):
+        title += ", with refusals"  # this metric counts a refusal as an answer, which the verdict does not
+    return NumberRow(subject, title, texts)
+
+
+def _worst_seed_text(name: str, spread: OverSeeds) -> str:
+    """A metric's value in a side's worst seed; empty unless it is worse than the median by a change that matters."""
+    better = metric_definition(name).better
+    worst, is_bound = (spread.low, spread.low_is_bound) if better == "higher" else (spread.high, spread.high_is_bound)
+    if not better or not differs_enough(name, spread.median, worst):
+        return ""
+    return bounded(short_value(name, worst), is_bound=is_bound)
+
+
+def _change_text(part: Comparison, row: MetricRow) -> str:
+    """A metric's change, with a warning if a latency jumped although the tests found no change for any users.
+
+    A percentile of all requests can jump with the mix of reads and writes alone.
+    """
+    if part.users and _is_large_change_of_latency(row):
+        has_finding_on_users = any(finding.measure for finding in findings_of(part, row.of))
+        if not has_finding_on_users:
+            return f"{change(row)}, may be chance"
+    return change(row)
+
+
+def _is_large_change_of_latency(row: MetricRow) -> bool:
+    for measure in LATENCIES:
+        if measure.metric == row.name and row.a and row.b:
+            return abs(measure.level(row.b) - measure.level(row.a)) >= LARGE
+    return False
+
+
+def _has_refusals(part: Comparison) -> bool:
+    for pair in part.matched.values():
+        for run in (*pair.a, *pair.b):
+            if run.summary and run.summary.effects and run.summary.effects.refused:
+                return True
+    return False
+
+
+def _rows_of_checks(part: Comparison, *, has_cells: bool) -> Iterator[NumberRow]:
+    """A row for each check or expectation that changed or failed. If there are cells, they show the checks."""
+    for row in part.judged:
+        if has_cells and row.kind == "check":
+            continue
+        if row.word in CHANGES or row.a is False or row.b is False:
+            title = judged_title(row)
+            yield NumberRow(subject=title, title=title, texts=judged_texts(part, row))
+
+
+def plans_of(comparison: Comparison) -> Iterator[Plan]:
+    return (run.plan for runs in comparison.runs.values() for run in runs)
