@@ -1,0 +1,169 @@
+"""The rules that turn findings into a verdict, a sentence, a doubt and a gate."""
+
+import pytest
+from msgspec.structs import replace
+from support.stores.compared_runs import compared, side, stored
+
+from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare.answer.clauses import clause
+from splitbrain.experiments.compare.answer.doubts import doubt_of
+from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.findings import findings_of
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.main_findings import halves, worth_a_clause
+from splitbrain.experiments.compare.answer.outcome import SideVerdict
+from splitbrain.experiments.compare.answer.possible_losses import (
+    TitledRow,
+    titles_that_look_worse,
+    titles_that_may_be_worse,
+)
+from splitbrain.experiments.compare.answer.user_findings import findings_on_users
+from splitbrain.experiments.compare.comparison import UnknownChange
+from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, MEAN, MEDIAN, STALE, TAIL
+from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Section, UserRow
+from splitbrain.experiments.measure.over_seeds import over_seeds
+
+POSSIBLE, PROBABLE, SURE = Certainty
+
+
+def finding(word, certainty=SURE, measure=MEDIAN, **more):
+    return Finding(
+        word, certainty, "users", measure.name, measure.title, {"a": "1", "b": "2"}, (1, 2), measure=measure, **more
+    )
+
+
+def verdict(*findings, **more):
+    return SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)._replace(**more)
+
+
+@pytest.mark.parametrize(
+    ("judged", "outcome"),
+    [
+        (verdict(finding("worse"), finding("better", PROBABLE)), "trade"),
+        (verdict(finding("worse"), unknown_words={"better"}), "undecided"),
+        (verdict(finding("worse"), unknown_words={"worse"}), "worse"),
+        (verdict(finding("better"), unknown_words={"worse"}), "undecided"),
+        (verdict(finding("better"), unknown_words={"better"}), "better"),
+        (verdict(finding("better"), look_worse=("p99",)), "undecided"),
+        (verdict(finding("better"), may_be_worse=("p99",)), "better"),
+        (verdict(finding("changed"), finding("worse", POSSIBLE)), "different"),
+        (verdict(finding("worse", POSSIBLE)), "undecided"),
+        (verdict(not_compared=("a check",), is_identical=True), "undecided"),
+        (verdict(is_identical=True), "identical"),
+        (verdict(), "same"),
+    ],
+)
+def test_the_outcome(judged, outcome):
+    assert judged.outcome == outcome
+
+
+@pytest.mark.parametrize(("size", "measure"), [(2, MEDIAN), (1.9, TAIL)])
+def test_of_one_subject_the_most_familiar_measure_is_stated_if_it_is_half_as_large(size, measure):
+    findings = [finding("worse", measure=TAIL, size=4), finding("worse", size=size), finding("worse", measure=STALE)]
+    assert [stated.measure for stated in worth_a_clause(findings, "b")] == [measure, STALE]
+
+
+def test_a_loss_on_the_subject_of_a_stated_gain_is_never_left_out():
+    losses = [finding("worse", measure=measure) for measure in (STALE, ANSWERED, TAIL)]
+    before_but, after_but = halves(verdict(finding("better"), *losses), most=1)
+    assert ([gain.measure for gain in before_but], [loss.measure for loss in after_but]) == ([MEDIAN], [STALE, TAIL])
+
+
+@pytest.mark.parametrize(
+    ("failures", "text"),
+    [((1, 4), "fails check set in 4 of its runs, not 1"), ((0, 4), "fails check set"), ((4, 0), "passes check set")],
+)
+def test_the_clause_on_a_check(failures, text):
+    assert clause(Finding("worse", SURE, "check", "set", "check set", {}, failures), "b") == text
+
+
+@pytest.mark.parametrize(("failures", "in_runs"), [(2, "in 2 of 4 runs"), (3, "")])
+def test_a_check_that_fails_in_at_most_half_of_the_runs_says_so(failures, in_runs):
+    sides = [
+        Runs(str(count), [stored(seed, verdicts={"set": seed >= count}) for seed in range(4)])
+        for count in (0, failures)
+    ]
+    assert [(found.values, found.in_runs) for found in findings_of(compare_sides(sides), "b")] == [
+        ((0, failures), in_runs)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("better", "interval", "median", "may_be_worse", "looks_worse"),
+    [
+        ("lower", (0.5, 1.1), 105, False, False),
+        ("lower", (0.5, 1.2), 109, True, False),
+        ("lower", (0.5, 1.2), 111, True, True),
+        ("higher", (0.91, 2), 95, False, False),
+        ("higher", (0.9, 2), 111, True, False),
+        ("higher", (0.5, 2), 89, True, True),
+        ("", (0.5, 2), 50, False, False),
+    ],
+)
+def test_an_undecided_metric_may_be_worse_by_its_interval_and_looks_so_by_its_median(
+    better, interval, median, may_be_worse, looks_worse
+):
+    (row,) = compared("latency_p50_ms", [100], [median]).shown
+    rows = [
+        TitledRow(replace(row, better=better, low=interval[0], high=interval[1], least=0.1, least_is="share"), "p50")
+    ]
+    assert bool(titles_that_may_be_worse([], "b", rows)) is may_be_worse
+    assert bool(titles_that_look_worse([], "b", rows)) is looks_worse
+
+
+def test_lag_is_the_gravest_doubt_but_only_on_its_own_side():
+    comparison = compared("latency_p50_ms", [100], [101])
+    assert doubt_of(replace(comparison, due_to_lag=(UnknownChange("b", "worse", "p99"),))).endswith(
+        "whether p99 changed"
+    )
+    assert doubt_of(replace(comparison, due_to_lag=(UnknownChange("c", "worse", "p99"),))).startswith("one seed")
+    assert doubt_of(comparison, with_seeds=False) == ""
+
+
+def section(measure, a, b, certainty=SURE, *, when="", seconds=10, share=1, answered=None):
+    change = CellChange(measure.level(b) - measure.level(a), certainty, 0, True)
+    spreads = (over_seeds([a]), over_seeds([b]))
+    quoted = (spreads[0], over_seeds([b if answered is None else answered]))
+    row = UserRow("all users", share, spreads, (None, change), quoted, (None, None))
+    return Section(measure, when, f"during={when}" if when else "", seconds, not when, False, (row,), measure.title)
+
+
+def with_users(*sections, **more):
+    return replace(compared("elections", [1], [1]), users=sections, **more)
+
+
+@pytest.mark.parametrize(
+    ("sections", "expected"),
+    [
+        ([section(TAIL, 1, 9), section(MEAN, 1, 9)], [(TAIL, "")]),
+        ([section(TAIL, 9, 1), section(MEAN, 1, 9)], [(TAIL, ""), (MEAN, "")]),
+        ([section(TAIL, 1, 9, POSSIBLE), section(MEAN, 1, 9)], [(TAIL, ""), (MEAN, "")]),
+        ([section(TAIL, 1, 9, answered=1), section(ANSWERED, 1, 0.5)], [(ANSWERED, "")]),
+        ([section(TAIL, 1, 9, answered=5), section(ANSWERED, 1, 0.5)], [(ANSWERED, ""), (TAIL, "")]),
+        ([section(MEDIAN, 1, 9), section(MEDIAN, 1, 2, when="kill")], [(MEDIAN, "kill")]),
+        ([section(DOWNTIME, 0, 500), section(DOWNTIME, 0, 900, when="kill")], [(DOWNTIME, "")]),
+        ([section(TAIL, 1, 3, when="long", seconds=30), section(TAIL, 1, 9, when="short")], [(TAIL, "long")]),
+        ([section(TAIL, 1, 9, when="few", share=0.1), section(TAIL, 1, 3, when="all")], [(TAIL, "all")]),
+        ([section(TAIL, 1, 9, POSSIBLE, when="maybe"), section(TAIL, 1, 3, when="sure")], [(TAIL, "sure")]),
+    ],
+)
+def test_each_measure_has_its_main_change_unless_that_follows_from_another(sections, expected):
+    assert [(found.measure, found.when) for found in findings_on_users(with_users(*sections), "b")] == expected
+
+
+@pytest.mark.parametrize(("regions", "has_doubt"), [(("us",), True), (("eu", "us"), False), ((), False)])
+def test_a_first_leader_in_other_regions_casts_doubt_on_a_latency(regions, has_doubt):
+    part = with_users(section(MEDIAN, 1, 9), first_leaders={"a": ("eu",), "b": regions})
+    assert doubt_of(part, with_seeds=False).startswith("the first leader fell in us (a: eu)") is has_doubt
+
+
+def test_a_gate_names_the_first_side_that_got_worse_and_then_the_others():
+    sides = [side(name, "latency_p50_ms", [ms] * 5) for name, ms in zip("wxyz", (10, 1, 30, 20), strict=True)]
+    reason = gate_of(compare_sides(sides, metrics=["latency_p50_ms"]), "worse").reason
+    assert reason == "y has latency p50 of 30 ms, not 10 ms; z got worse too"
+
+
+def test_lost_runs_fail_a_gate():
+    assert (
+        str(gate_of(compared("elections", [1], [1]).with_lost(["seed 2"]), "worse")) == "gate failed: runs are missing"
+    )
