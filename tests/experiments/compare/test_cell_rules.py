@@ -218,3 +218,20 @@ def test_users_who_fare_alike_share_a_row(waits_ms, titles):
         return UserRow("", 0, (over_seeds([wait_by_group[users] for users in crowd]),), (None,))
 
     assert [crowd_title(crowd, groups) for crowd in alike_crowds(groups, MEDIAN, row_of)] == titles
+
+
+@pytest.mark.parametrize(("known_seeds", "certainties"), [((4, 5), [PROBABLE]), ((3, 5), [])])
+def test_a_change_is_probable_only_if_enough_seeds_of_each_side_have_a_value(known_seeds, certainties):
+    matched, change = sides(5), sample(MEDIAN, [10] * 5, [20] * 5)
+    change = change._replace(levels=change.levels._replace(fewest=known_seeds))
+    tests = CellTests({change.cell: change}, counting(matched, 99, 99), matched, pairs=1, is_table=False)
+    assert [found.certainty for found in tests.changes_in([change])] == certainties
+
+
+@pytest.mark.parametrize(
+    ("spreads", "changes"), [((None,), (None,)), ((over_seeds([5]),), (CellChange(1, SURE, 0, True),))]
+)
+def test_users_without_a_value_or_with_another_change_get_their_own_row(spreads, changes):
+    others = USERS._replace(region="us")
+    rows = {(USERS,): UserRow("", 0, (over_seeds([5]),), (None,)), (others,): UserRow("", 0, spreads, changes)}
+    assert alike_crowds([USERS, others], MEDIAN, rows.get) == [(USERS,), (others,)]

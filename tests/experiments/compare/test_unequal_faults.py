@@ -129,3 +129,13 @@ def test_no_side_wins_by_a_step_that_it_was_spared(spared, outcome):
     part = replace(compared("latency_p50_ms", [9] * 5, [1] * 5), spared=(Spared("b", spared, step),))
     verdict = verdict_in(part, [part], "b")
     assert (verdict.outcome, verdict.not_tested) == (outcome, (f"{spared} was not tested (kill: skipped)",))
+
+
+@pytest.mark.parametrize("spans_s", [[(0, 8), (0, 20), (0, 7)], [(7, 20), (0, 20), (6, 20)]])
+def test_one_run_that_measured_the_whole_fault_is_enough(spans_s):
+    runs = [stored() for _ in range(4)]
+    tables = {}
+    for run, (begin_s, end_s) in zip(runs, [(0, 20), *spans_s], strict=True):
+        tables[run.origin.run] = Table(Span(begin_s * S, end_s * S), crash(5, 9).faults, {}, ())
+    matched = Matched(runs[:1], runs[1:], paired=False, alone=0)
+    assert list(unmeasured_faults(*compared("elections", [1], [1]).sides, [matched], tables)) == []

@@ -11,14 +11,17 @@ from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.findings import findings_of
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.main_findings import halves, worth_a_clause
+from splitbrain.experiments.compare.answer.minority import minority_of
 from splitbrain.experiments.compare.answer.outcome import SideVerdict
 from splitbrain.experiments.compare.answer.possible_losses import (
     TitledRow,
     titles_that_look_worse,
     titles_that_may_be_worse,
 )
+from splitbrain.experiments.compare.answer.sentences import sentences
 from splitbrain.experiments.compare.answer.user_findings import findings_on_users
 from splitbrain.experiments.compare.comparison import UnknownChange
+from splitbrain.experiments.compare.metrics.estimate import Values
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, MEAN, MEDIAN, STALE, TAIL
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Section, UserRow
 from splitbrain.experiments.measure.over_seeds import over_seeds
@@ -167,3 +170,17 @@ def test_lost_runs_fail_a_gate():
     assert (
         str(gate_of(compared("elections", [1], [1]).with_lost(["seed 2"]), "worse")) == "gate failed: runs are missing"
     )
+
+
+@pytest.mark.parametrize(("side_count", "sentence_count", "clause_count"), [(2, 2, 2), (3, 3, 1), (4, 4, 1), (5, 1, 1)])
+def test_more_sides_get_fewer_clauses_and_then_share_a_sentence(side_count, sentence_count, clause_count):
+    judged = verdict(finding("worse"), finding("worse", measure=STALE))
+    texts = list(sentences([judged] * side_count))
+    assert (len(texts), texts[0].count(", not 1")) == (sentence_count, clause_count)
+
+
+@pytest.mark.parametrize(("side", "minority"), [([10, 90, 30, 70, 50], None), ([10, 80, 30, 140, 50], (2, 30, 110))])
+def test_a_minority_has_the_medians_of_only_the_seeds_that_changed(side, minority):
+    baseline = [10, 20, 30, 40, 50] if minority else [1, 2, 3, 4, 5]
+    found = minority_of(Values(baseline, side, paired=True))
+    assert (found and (found.seeds, found.a, found.b)) == minority
