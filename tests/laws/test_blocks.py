@@ -46,9 +46,9 @@ def drawn_table(number, folder):
 @pytest.mark.parametrize("number", FILES)
 def test_a_block_and_its_cells_have_the_same_facts(number, tmp_path):
     table = drawn_table(number, tmp_path)
-    (steps,) = design_harms_of(table)
-    rows = [row for row in steps.harms.all_rows if row.title != CHECKS]
-    blocks = all_blocks(steps)
+    (harms,) = design_harms_of(table)
+    rows = [row for row in harms.table.all_rows if row.title != CHECKS]
+    blocks = all_blocks(harms)
     for row, block in zip(rows, blocks, strict=True):
         assert block.title == row.heading
         for design, cell in enumerate(row.cells):
@@ -57,8 +57,8 @@ def test_a_block_and_its_cells_have_the_same_facts(number, tmp_path):
                 assert_facts_are_in_the_block(block, design, cell, width)
         assert max(line.cell_len for line in block_lines(block, 80)) <= 80
     assert_failures_are_those_of_the_history(table, tmp_path / "runs")
-    if steps.harms.checks:
-        assert_losses_and_checks_are_in_the_table(design_screen(table).table, steps.harms.checks)
+    if harms.table.checks:
+        assert_losses_and_checks_are_in_the_table(design_screen(table).table, harms.table.checks)
 
 
 def assert_numbers_are_the_cells(block, design, cell):
