@@ -105,7 +105,7 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     difference_low: float | None = None
     difference_high: float | None = None
     p: float | None = None  # the p-value of this metric alone
-    p_holm: float | None = None  # after Holm's correction over all shown metrics; for cells see `users/marks.py`
+    p_holm: float | None = None  # after Holm's correction over shown metrics; for cells see `users/certainty.py`
     least: float = 0.0  # the smallest difference that matters
     least_is: Literal["share", "absolute"] = "share"
     needed: int | None = None  # a rough estimate of the seeds per side that would detect `least`; no screen has it
