@@ -22,7 +22,7 @@ from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.views.reference import column_titles
 
 ROOT = Path(experiments.__file__).parent
-FOLDERS = ("results/harms/blocks", "compare", "cli", "tools/ui/table")
+FOLDERS = ("results/harms/blocks", "compare/designs", "cli", "tools/ui/table")
 # The calls that make a column, each with the index of its title among the arguments.
 MAKERS = {"single_column": 1, "Group": 1, "DesignColumn": 1, "worst_case_column": 1, "heading": 1}
 # Examples for the variable parts of titles.
