@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 from support.stores.compared_runs import stored
-from support.stores.steady_users import MS, READERS, S, steady
+from support.stores.steady_users import CRASH, MS, READERS, S, steady
 
 from splitbrain.experiments.compare.metrics.estimate import Values
 from splitbrain.experiments.compare.sides.pairing import Matched
@@ -235,3 +235,26 @@ def test_users_without_a_value_or_with_another_change_get_their_own_row(spreads,
     others = USERS._replace(region="us")
     rows = {(USERS,): UserRow("", 0, (over_seeds([5]),), (None,)), (others,): UserRow("", 0, spreads, changes)}
     assert alike_crowds([USERS, others], MEDIAN, rows.get) == [(USERS,), (others,)]
+
+
+@pytest.mark.parametrize(("seeds", "certainty"), [(2, POSSIBLE), (3, PROBABLE), (4, PROBABLE)])
+def test_a_mean_latency_needs_three_seeds_to_be_probable(seeds, certainty):
+    matched, change = sides(seeds), sample(MEAN, [10] * seeds, [40] * seeds)
+    cells = counting(matched, 99, 99)
+    cells.undisturbed = lambda *_: steady().requests[READERS]
+    tests = CellTests({change.cell: change}, cells, matched, pairs=1, is_table=False)
+    assert [found.certainty for found in tests.changes_in([change])] == [certainty]
+
+
+@pytest.mark.parametrize(("down_s", "is_bound"), [((5, 7), False), ((5, 20), True)])
+def test_only_a_downtime_that_lasts_to_the_end_is_a_lower_bound(down_s, is_bound):
+    matched = sides(1)
+    cells = cells_of(matched, steady(), steady(down_s=down_s))
+    assert cells.spread(Cell(DOWNTIME, (USERS,), cells.whole_run), matched.b).median_is_bound is is_bound
+
+
+def test_the_usual_wait_is_that_before_the_first_fault():
+    faults = (CRASH, CRASH._replace(occurrence=2, span=Span(19 * S, 20 * S)))
+    run, table = stored(), steady(waits_ms=dict.fromkeys(range(500, 2_000), 1_500), faults=faults)
+    (limited,) = with_shared_limits([[run]], {run.origin.run: table}).values()
+    assert limited.requests[READERS].served.sum() == 500
