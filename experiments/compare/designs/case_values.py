@@ -11,7 +11,7 @@ from typing import Protocol
 
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.values import SeedValue, Value, metric_text
-from splitbrain.experiments.compare.metrics.anomalies import Stated, is_counted, stated_by
+from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, is_counted, item_harm_of
 from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.harms.cells import words
@@ -179,16 +179,16 @@ def outage_value(case: Case) -> Value:
     return _of_some_runs(value, len(seed_values), case)
 
 
-def losses_in(case: Case) -> dict[Stated, list[TopicHarms]]:
+def losses_in(case: Case) -> dict[ItemHarm, list[TopicHarms]]:
     """For each kind of loss or doubling, the phrases that state it at the end of a case. Proven ones come first."""
-    phrases_by_loss: dict[Stated, list[TopicHarms]] = {}
+    phrases_by_loss: dict[ItemHarm, list[TopicHarms]] = {}
     for phrase in case.at_the_end.topics:
-        if loss := stated_by(phrase.harm):
+        if loss := item_harm_of(phrase.harm):
             phrases_by_loss.setdefault(loss, []).append(phrase)
     return phrases_by_loss
 
 
-def loss_value(loss: Stated, case: Case) -> Value:
+def loss_value(loss: ItemHarm, case: Case) -> Value:
     """The count of one kind of loss or doubling: `12`, `0 (12 in 2 of 5 runs)`, `12 may be` or `not checked`."""
     counts = (_loss_of_seed(loss, run_cell) for run_cell in case.at_the_end.run_cells)
     seed_values = [count for count in counts if count is not None]
@@ -208,9 +208,9 @@ def loss_value(loss: Stated, case: Case) -> Value:
     return value
 
 
-def _loss_of_seed(loss: Stated, run_cell: RunCell) -> SeedValue | None:
+def _loss_of_seed(loss: ItemHarm, run_cell: RunCell) -> SeedValue | None:
     """None if the run can't tell, or did not look."""
-    harms = [harm for harm in run_cell.harms if stated_by(harm) == loss]
+    harms = [harm for harm in run_cell.harms if item_harm_of(harm) == loss]
     if proven := [harm for harm in harms if not harm.is_unknown]:
         return SeedValue(
             run_cell.summary, sum(harm.count for harm in proven), any(harm.is_lower_bound for harm in proven)
