@@ -177,3 +177,12 @@ def test_a_wording_that_could_not_be_read_back_is_refused(tmp_path):
     (tmp_path / "odd.py").write_text(source)
     with pytest.raises(NoSuchClass, match="one of cut, lossy and slow"):
         load(f"{tmp_path / 'odd.py'}:Odd")
+
+
+def test_a_users_words_stay_one_line_of_text():
+    declared = Wording(title="{nodes}\n{nodes.__class__} {0} {", begins="\x1b[2J{nodes!r}", noun="a\nb")
+    run = run_of(laying(), declared)
+    (fault,) = run.faults
+    assert fault_title(fault, run) == r"n2\n{nodes.__class__} {0} {"
+    assert beginning(fault, run.topology) == r"\x1b[2J{nodes!r}"
+    assert ending(fault, run.topology) == r"the a\nb ends (n2 somehow)"

@@ -10,6 +10,7 @@ from splitbrain.experiments.measure.recording import FaultRecord, Recording
 from splitbrain.experiments.measure.recording.fault_details import plain_detail
 from splitbrain.experiments.text.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.text.printable import one_line
 
 NAMED = 3  # more nodes or regions than this are counted
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
@@ -42,10 +43,13 @@ def fault_title(fault: FaultRecord, run: Recording) -> str:
 
 
 def filled(text: str, fault: FaultRecord, values: Mapping[str, str]) -> str:
-    """A text of a `Wording` with these values, and verbs that agree with the fault's nodes. Other braces stay."""
+    """A text of a `Wording` with these values, and verbs that agree with the fault's nodes. Other braces stay.
+
+    The text may be a user's, so its control characters and line ends are escaped.
+    """
     verbs = {"s": "s", "es": "es", "is": "is"} if len(fault.nodes) == 1 else {"s": "", "es": "", "is": "are"}
     known = {**values, **verbs}
-    return PLACEHOLDER.sub(lambda match: known.get(match[1], match[0]), text)
+    return PLACEHOLDER.sub(lambda match: known.get(match[1], match[0]), one_line(text))
 
 
 def _title_values(fault: FaultRecord, topology: Topology) -> dict[str, str]:

@@ -10,6 +10,7 @@ from splitbrain.experiments.measure.recording import FaultRecord, Recording
 from splitbrain.experiments.measure.recording.fault_details import plain_detail
 from splitbrain.experiments.results.overview.fault_words import filled, places_text, wording_of
 from splitbrain.experiments.text.node_ranges import short_lists
+from splitbrain.experiments.text.printable import one_line
 
 CUTS = {
     "|": "a partition separates {0} from {1}",
@@ -77,7 +78,7 @@ def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:
     """A sentence of a fault's wording, filled from its record."""
     nodes, detail = topology.names(fault.nodes), plain_detail(fault.fault, fault.detail)
     values = {
-        "noun": wording_of(fault, topology).noun or fault.fault.replace("_", " "),
+        "noun": one_line(wording_of(fault, topology).noun) or fault.fault.replace("_", " "),
         "nodes": _spaced(nodes),
         "places": places_text(fault.nodes, topology),
         "detail": _spaced(detail),
