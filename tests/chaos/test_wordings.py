@@ -16,7 +16,7 @@ from splitbrain.experiments.measure.recording.recorder import record
 from splitbrain.experiments.results.harms.causes.conditions import _stalls
 from splitbrain.experiments.results.overview.fault_words import PLACEHOLDER, fault_title
 from splitbrain.experiments.tools.search.counterexample.fault_words import beginning, ending
-from splitbrain.experiments.views.report.cluster_picture import sites_of
+from splitbrain.experiments.views.report.cluster_picture import Site, sites_of
 from splitbrain.experiments.views.report.fault_marks import marks, rules
 from splitbrain.faults import Fault, Injected, LinkRule, NodeImpairments, Wording
 
@@ -91,8 +91,8 @@ def impairing(**impairments):
     ("act", "title", "effect", "is_node_marked"),
     [
         (laying(((1,), ALL), drop=True), "n2 can't send (Own)", "cut", True),
-        (laying(((1,), (0, 2)), ((0, 2), (1,)), drop=True), "n2 cut off (Own)", "cut", True),
-        (laying(((1,), (0,)), ((0,), (1,)), drop=True), "cut links at n2 (Own)", "cut", True),
+        (laying(((1,), (0, 2)), ((0, 2), (1,)), drop=True), "n2 cut off (Own)", "cut", False),
+        (laying(((1,), (0,)), ((0,), (1,)), drop=True), "cut links at n2 (Own)", "cut", False),
         (laying((ALL, (1,)), drop=True), "cut links at n2 (Own)", "cut", True),
         (laying(((1,), ALL), loss=0.2, delay_ns=5), "lossy links at n2 (Own)", "lossy", True),
         (laying(((1,), ALL), reorder=0.5, reorder_ns=5), "slow links at n2 (Own)", "slow", True),
@@ -186,3 +186,24 @@ def test_a_users_words_stay_one_line_of_text():
     assert fault_title(fault, run) == r"n2\n{nodes.__class__} {0} {"
     assert beginning(fault, run.topology) == r"\x1b[2J{nodes!r}"
     assert ending(fault, run.topology) == r"the a\nb ends (n2 somehow)"
+
+
+@pytest.mark.parametrize(
+    ("links", "signs"),
+    [
+        ([((1,), (0, 2)), ((0, 2), (1,))], {1: "A", 0: "B", 2: "B"}),
+        ([((1,), ALL), (ALL, (1,))], {1: "A", 0: "B", 2: "B"}),
+        ([((1,), (0,)), ((0,), (1,)), ((1,), (2,)), ((2,), (1,))], {1: "A", 0: "B", 2: "B"}),
+        ([((1,), (2,)), ((2,), (1,))], {1: "A", 2: "B"}),
+        ([(ALL, ALL)], {0: "A", 1: "B", 2: "C"}),
+        ([((1,), ALL)], {1: "!"}),
+        ([((1,), (0, 2)), ((0,), (1,))], {1: "!"}),
+    ],
+)
+def test_a_users_partition_gets_side_letters_however_it_writes_its_rules(links, signs):
+    run = run_of(laying(*links, drop=True))
+    assert marks(run.faults[0], run.topology, [one_site(run.topology)])["nodes"] == signs
+
+
+def one_site(topology) -> Site:
+    return sites_of(topology)[0]._replace(servers=ALL)

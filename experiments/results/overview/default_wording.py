@@ -1,9 +1,11 @@
 """The words and the look of a fault that declares none, from what its injection did."""
 
+from collections import defaultdict
 from typing import get_args
 
 from msgspec.structs import replace
 
+from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fault_description import ActionKind, LinkMark, Wording
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord
@@ -75,11 +77,30 @@ def _of_actions(fault: FaultRecord, topology: Topology) -> Wording:
 
 def _cuts_off(fault: FaultRecord, topology: Topology) -> bool:
     """Whether a fault's nodes can neither send to any other server, nor hear from one."""
-    others = set(topology.servers).difference(fault.nodes)
-    cuts = [action for action in fault.actions or () if action.kind == "cut"]
-    for node in fault.nodes:
-        unreached = {target for cut in cuts if node in cut.nodes for target in cut.targets}
-        unheard = {source for cut in cuts if node in cut.targets for source in cut.nodes}
-        if not others <= unreached & unheard:
-            return False
-    return bool(cuts and others)
+    nodes = set(fault.nodes)
+    others = set(topology.servers) - nodes
+    unreached = _unreached(fault)
+    is_unheard = all(others <= unreached[node] for node in nodes)
+    is_deaf = all(nodes <= unreached[other] for other in others)
+    return bool(others) and is_unheard and is_deaf
+
+
+def sides_of_cuts(fault: FaultRecord) -> list[list[NodeId]]:
+    """The groups that a fault's cuts separate both ways, however it wrote its rules; none if they are no partition."""
+    groups: dict[frozenset[NodeId], list[NodeId]] = {}
+    unreached = _unreached(fault)
+    for node, targets in unreached.items():
+        groups.setdefault(frozenset(targets), []).append(node)
+    is_partition = all(targets == unreached.keys() - set(group) for targets, group in groups.items())
+    return list(groups.values()) if is_partition and len(groups) > 1 else []
+
+
+def _unreached(fault: FaultRecord) -> defaultdict[NodeId, set[NodeId]]:
+    """By node, the other nodes to which a fault has cut its links."""
+    unreached: defaultdict[NodeId, set[NodeId]] = defaultdict(set)
+    for action in fault.actions or ():
+        if action.kind == "cut":
+            for node in action.nodes:
+                unreached[node].update(action.targets)
+                unreached[node].discard(node)
+    return unreached

@@ -9,7 +9,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fault_description import ActionKind, LinkMark
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord, old_facts
-from splitbrain.experiments.results.overview.default_wording import link_mark_of
+from splitbrain.experiments.results.overview.default_wording import link_mark_of, sides_of_cuts
 from splitbrain.experiments.results.overview.fault_words import sides_of, wording_of
 from splitbrain.experiments.views.report.cluster_picture import Site
 
@@ -52,12 +52,13 @@ def rules(fault: FaultRecord, topology: Topology) -> list[Rule]:
 
 
 def _node_signs(fault: FaultRecord, topology: Topology, sites: Sequence[Site]) -> dict[NodeId, str]:
-    if fault.sides:
-        sides = zip(ascii_uppercase, sides_of(fault, topology), strict=False)
-        letters = {node: letter for letter, side in sides for node in side}
+    if not wording_of(fault, topology).marks_nodes:
+        return {}
+    if sides := sides_of(fault, topology) or sides_of_cuts(fault):
+        letters = {node: letter for letter, side in zip(ascii_uppercase, sides, strict=False) for node in side}
         of_sites = ({*map(letters.get, site.servers), *filter(None, map(letters.get, site.clients))} for site in sites)
         return letters if any(len(of_site) > 1 for of_site in of_sites) else {}
-    if fault.traits.takes_down or not wording_of(fault, topology).marks_nodes:
+    if fault.traits.takes_down:
         return {}
     down = {node for action in fault.actions or () if action.kind in TAKE_DOWN for node in action.nodes}
     return {node: "!" for node in fault.nodes if node not in down}
