@@ -12,7 +12,8 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 LinkMark: TypeAlias = Literal["cut", "lossy", "slow"]
 """How the picture of a cluster marks a link, from the worst to the mildest."""
-ActionKind: TypeAlias = LinkMark | Literal["crash", "kill", "pause", "block_writes", "slow_syncs"]
+ImpairmentKind: TypeAlias = Literal["block_writes", "slow_syncs", "slow_work", "change_clock"]
+ActionKind: TypeAlias = LinkMark | ImpairmentKind | Literal["crash", "kill", "pause"]
 
 
 class Wording(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -63,9 +64,13 @@ def actions_of_rule(rule: LinkRule) -> Iterator[Action]:
 
 
 def actions_of_impairments(nodes: tuple[NodeId, ...], impairments: NodeImpairments) -> Iterator[Action]:
-    """Those of the impairments that may keep nodes from answering."""
+    """What the impairments do to the speed of disks and CPUs, and to clocks."""
     nodes = tuple(map(int, nodes))
     if impairments.no_writes or impairments.no_appends:
         yield Action("block_writes", nodes)
     if impairments.fsync_extra_ns:
         yield Action("slow_syncs", nodes, time_ns=int(median_ns(impairments.fsync_extra_ns)))
+    if impairments.cpu_extra_ns:
+        yield Action("slow_work", nodes)
+    if impairments.clock_offset_ns or impairments.clock_ppm or impairments.clock_stands:
+        yield Action("change_clock", nodes)

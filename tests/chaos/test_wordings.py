@@ -103,7 +103,11 @@ def impairing(**impairments):
         (lambda control: control.pause((1,)), "n2 paused (Own)", None, False),
         (lambda control: control.crash((0,)), "Own at n2", None, True),
         (impairing(no_appends=True), "blocked writes at n2 (Own)", None, True),
-        (impairing(clock_ppm=5), "Own at n2", None, True),
+        (impairing(clock_ppm=5), "wrong clock at n2 (Own)", None, True),
+        (impairing(clock_offset_ns=-5), "wrong clock at n2 (Own)", None, True),
+        (impairing(cpu_extra_ns=5), "slow CPU at n2 (Own)", None, True),
+        (impairing(cpu_extra_ns=5, clock_stands=True), "Own at n2", None, True),
+        (impairing(memory_taken=0.5), "Own at n2", None, True),
     ],
 )
 def test_a_users_fault_is_titled_and_marked_by_what_it_did(act, title, effect, is_node_marked):

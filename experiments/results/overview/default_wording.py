@@ -21,6 +21,8 @@ BY_ACTION: dict[ActionKind, Wording] = {
     "pause": Wording(title="{nodes} paused", begins="{nodes} {is} paused", ends="{nodes} resume{s}"),
     "block_writes": Wording(title="blocked writes at {nodes}", begins="writes of {nodes} are blocked"),
     "slow_syncs": Wording(title="slow fsync at {nodes}", begins="fsync on {nodes} becomes slow"),
+    "slow_work": Wording(title="slow CPU at {nodes}", begins="the CPU of {nodes} becomes slow"),
+    "change_clock": Wording(title="wrong clock at {nodes}", begins="the clock of {nodes} goes wrong"),
 }
 
 
