@@ -105,6 +105,7 @@ class Fault(Settings, frozen=True):
     is_on_links: ClassVar[bool] = False  # whether it impairs only links, so that its nodes may still answer
     is_intermittent: ClassVar[bool] = False  # whether some messages of its nodes get lost, and others arrive
     is_plain_outage: ClassVar[bool] = False  # whether its nodes, and no others, are silent exactly until the heal
+    only_stops: ClassVar[bool] = False  # whether it does nothing to a node that is down already
     splits_network: ClassVar[bool] = False  # whether its nodes are one side of a partition
     mutes_nodes: ClassVar[bool] = False  # whether its nodes run and receive, but nothing that they send arrives
     keeps_restarting: ClassVar[bool] = False  # whether the nodes that it stops never stay down

@@ -20,6 +20,7 @@ class Crash(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True
+    only_stops: ClassVar = True
     wording: ClassVar = BuiltInWording(title="{nodes} crashed", begins="{nodes} crash{es}", verb="crash")
 
     nodes: Target | None = None

@@ -25,6 +25,7 @@ class Kill(Fault, frozen=True):
     stops: ClassVar = True
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True
+    only_stops: ClassVar = True
     wording: ClassVar = BuiltInWording(title="{nodes} killed", begins="{nodes} {is} killed", verb="kill")
 
     nodes: Target

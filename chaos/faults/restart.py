@@ -18,6 +18,7 @@ class Restart(Fault, frozen=True):
     takes_down: ClassVar = True
     ends_with_its_moves: ClassVar = True
     is_plain_outage: ClassVar = True
+    only_stops: ClassVar = True
     wording: ClassVar = BuiltInWording(title="{nodes} restarted", begins="{nodes} crash{es}", verb="restart")
 
     nodes: Target

@@ -12,8 +12,10 @@ from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.user_fault import declared_wording, load
 from splitbrain.cluster.user_class import NoSuchClass
+from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.recorder import record
 from splitbrain.experiments.results.harms.causes.conditions import _stalls
+from splitbrain.experiments.results.judge.shortfalls import _of_hits, _of_stops
 from splitbrain.experiments.results.overview.fault_words import PLACEHOLDER, fault_title
 from splitbrain.experiments.tools.search.counterexample.fault_words import beginning, ending
 from splitbrain.experiments.views.report.cluster_picture import Site, sites_of
@@ -211,3 +213,20 @@ def test_a_users_partition_gets_side_letters_however_it_writes_its_rules(links, 
 
 def one_site(topology) -> Site:
     return sites_of(topology)[0]._replace(servers=ALL)
+
+
+@pytest.mark.parametrize(
+    ("act", "is_remarked"),
+    [(impairing(cpu_extra_ns=5), False), (impairing(clock_ppm=5), False), (laying(((1,), ALL), drop=True), True)],
+)
+def test_a_users_impairment_is_not_said_to_have_met_nothing(act, is_remarked):
+    run = run_of(act)
+    assert bool(list(_of_hits(None, run, list(hits(run))))) == is_remarked
+
+
+def test_a_users_crash_of_a_server_that_is_down_gets_a_remark():
+    run = run_of(lambda control: control.crash((1,)))
+    (own,) = run.faults
+    earlier = msgspec.structs.replace(own, number=7, fault="crash", injected_ns=0, wording=None)
+    found = dict(_of_stops(msgspec.structs.replace(run, faults=[earlier, own]), {}))
+    assert found == {own.number: ("injected", SECOND, "already down: n2", "")}

@@ -22,6 +22,7 @@ class FaultTraits(msgspec.Struct, frozen=True, kw_only=True):
     is_on_links: bool = False
     is_intermittent: bool = False
     is_plain_outage: bool = False
+    only_stops: bool = False
     splits_network: bool = False
     mutes_nodes: bool = False
     keeps_restarting: bool = False
@@ -50,7 +51,7 @@ _RELEASED = {
     ("clock_drift",): _known(drifts_clocks=True, stretches_work=True, cuts=False),
     ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync"): _known(delays_work=False, cuts=False),
     ("configure", "upgrade"): _known(stops=True, stays=True, is_rollout=True),
-    ("crash", "restart"): _known(stops=True, takes_down=True, is_plain_outage=True),
+    ("crash", "restart"): _known(stops=True, takes_down=True, is_plain_outage=True, only_stops=True),
     ("delay", "jitter", "reorder"): _known(is_on_links=True, loses_requests=False),
     ("disk_full", "hot_key", "less_memory", "read_only", "retry_storm", "slow_client", "surge"): _known(cuts=False),
     ("duplicate",): _known(is_on_links=True, repeats_messages=True, delays_work=False, loses_requests=False),

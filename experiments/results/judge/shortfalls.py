@@ -1,13 +1,14 @@
 """Finds the turns of steps that did not go as written: skips, unfinished rollouts, commands that were not done."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import chain
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias, get_args
 
 from splitbrain.actors.real.events import ShellStarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.target_resolver import plain_reason
+from splitbrain.cluster.fault_description import ActionKind, ImpairmentKind
 from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
@@ -88,7 +89,7 @@ def _of_hits(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> ByInjecti
                 yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, remedy)
             else:
                 yield fault.number, Shortfall("injected", fault.injected_ns, why)
-        elif hit.nothing:
+        elif hit.nothing and not _did_only(fault, get_args(ImpairmentKind)):  # the counts don't show impairments
             yield fault.number, Shortfall("injected", fault.injected_ns, "it met no message, operation or node")
 
 
@@ -97,12 +98,20 @@ def _of_stops(recording: Recording, settings: SettingsByKey) -> ByInjection:
     down_until_ns: dict[int, int] = defaultdict(int)
     for fault in recording.faults:
         is_down = bool(fault.nodes) and all(fault.injected_ns < down_until_ns[node] for node in fault.nodes)
-        if is_down and fault.fault in ("crash", "kill", "restart"):
-            why = f"already down: {recording.topology.names(fault.nodes)}"
+        why = f"already down: {recording.topology.names(fault.nodes)}"
+        if is_down and fault.traits.only_stops:
             yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, END_EARLIER)
+        elif is_down and fault.traits.stops is None and _did_only(fault, ("crash", "kill")):
+            # A user's fault may do more than its actions show, such as wipe a disk, so this is only a remark.
+            yield fault.number, Shortfall("injected", fault.injected_ns, why)
         if fault.traits.keeps_down and not settings.get(fault.key, {}).get("grace_ns"):
             for node in fault.nodes:
                 down_until_ns[node] = max(down_until_ns[node], recording.fault_end_ns(fault))
+
+
+def _did_only(fault: FaultRecord, kinds: Collection[ActionKind]) -> bool:
+    """Whether a fault has actions, and all are of these kinds."""
+    return bool(fault.actions) and all(action.kind in kinds for action in fault.actions or ())
 
 
 def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> ByInjection:
