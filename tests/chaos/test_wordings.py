@@ -15,8 +15,10 @@ from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.recorder import record
 from splitbrain.experiments.results.harms.causes.conditions import _stalls
+from splitbrain.experiments.results.harms.table.step_titles import _written_title
 from splitbrain.experiments.results.judge.shortfalls import _of_hits, _of_stops
-from splitbrain.experiments.results.overview.fault_words import PLACEHOLDER, fault_title
+from splitbrain.experiments.results.overview.fault_words import PLACEHOLDER, fault_title, title_of_target
+from splitbrain.experiments.results.store.timeline import FaultSteps
 from splitbrain.experiments.tools.search.counterexample.fault_words import beginning, ending
 from splitbrain.experiments.views.report.cluster_picture import Site, sites_of
 from splitbrain.experiments.views.report.fault_marks import marks, rules
@@ -230,3 +232,18 @@ def test_a_users_crash_of_a_server_that_is_down_gets_a_remark():
     earlier = msgspec.structs.replace(own, number=7, fault="crash", injected_ns=0, wording=None)
     found = dict(_of_stops(msgspec.structs.replace(run, faults=[earlier, own]), {}))
     assert found == {own.number: ("injected", SECOND, "already down: n2", "")}
+
+
+@pytest.mark.parametrize(
+    ("act", "declared", "title"),
+    [
+        (laying(((1,), ALL), drop=True), None, "leader can't send (Own)"),
+        (laying(), Wording(title="{nodes} {is} muted"), "leader is muted"),
+        (laying(), Wording(title="{nodes} muted in {places}"), "Own at leader"),
+        (laying(), None, "Own at leader"),
+    ],
+)
+def test_a_users_step_that_hit_different_servers_has_its_title_with_the_written_target(act, declared, title):
+    run = run_of(act, declared)
+    bar = FaultSteps("Own", "", 0, 1, 0, title_of_target=title_of_target(run.faults[0], run.topology))
+    assert _written_title([Step("own.py:Own", {"nodes": "leader"}, SECOND)], [bar, bar]) == title

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from splitbrain.experiments.measure.metrics.phases import MEASURED, labelled_faults
@@ -10,7 +11,7 @@ from splitbrain.experiments.measure.recording import FaultRecord, Recording
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.measure.recording.fault_hits import Hit
 from splitbrain.experiments.measure.recording.span import Span, measured
-from splitbrain.experiments.results.overview.fault_words import fault_title
+from splitbrain.experiments.results.overview.fault_words import fault_title, title_of_target
 from splitbrain.experiments.results.overview.users import steps_of
 from splitbrain.experiments.results.store.timeline import STEPS, FaultSteps, Timeline
 
@@ -31,6 +32,7 @@ def with_faults(timeline: Timeline, run: Recording, hits: Sequence[Hit]) -> Time
                 count=len(steps),
                 unanswered=hit.operations,
                 label=labels.get(hit.fault.number, ""),
+                title_of_target=title_of_target(hit.fault, run.topology) or UNSET,
             )
             for hit, steps in faults[:MEASURED]
             if steps

@@ -42,6 +42,13 @@ def fault_title(fault: FaultRecord, run: Recording) -> str:
     return f"{kind} at {nodes_text(fault.nodes, topology)}"
 
 
+def title_of_target(fault: FaultRecord, topology: Topology) -> str:
+    """The title of a user's fault, with `{nodes}` left open; empty if it has none, or needs other values."""
+    title = wording_of(fault, topology).title if fault.wording else ""
+    with_verbs = filled(title, fault, {})
+    return with_verbs if set(PLACEHOLDER.findall(with_verbs)) == {"nodes"} else ""
+
+
 def filled(text: str, fault: FaultRecord, values: Mapping[str, str]) -> str:
     """A text of a `Wording` with these values, and verbs that agree with the fault's nodes. Other braces stay.
 

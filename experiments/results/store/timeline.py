@@ -17,6 +17,7 @@ class FaultSteps(msgspec.Struct, frozen=True):
     count: int
     unanswered: int  # operations, as in `FaultEffect`
     label: str = ""  # as in `FaultEffect`
+    title_of_target: str | msgspec.UnsetType = msgspec.UNSET  # of a user's fault, with "{nodes}" for a written target
 
 
 class LeaderSteps(msgspec.Struct, frozen=True):

@@ -18,6 +18,7 @@ from splitbrain.experiments.results.harms.cells.matching import Match, RunRow, s
 from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, spaced
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import LOAD_CHANGE, InjectedStep
+from splitbrain.experiments.results.store.timeline import FaultSteps
 
 Value = TypeVar("Value")
 
@@ -110,17 +111,17 @@ def _step_title(name: str, in_runs: Sequence[tuple[Run, InjectedStep]]) -> str:
     if titles and len(titles) < MOST_NAMED:
         title = ", ".join(titles)
         return f"{name}: {title}" if is_named and name not in title else title
-    title = _written_title(written, [title for titles in titles_by_run for title in titles])
+    title = _written_title(written, [bar for run, step in in_runs for bar in _bars(run, step)])
     if not title:
         return name.replace("_", " ")
     is_named_like_fault = all(step and step.fault == name for step in written)
     return f"{name}: {title}" if is_named and not is_named_like_fault else title
 
 
-def _written_title(steps: Sequence[Step | None], fault_titles: Sequence[str]) -> str:
+def _written_title(steps: Sequence[Step | None], bars: Sequence[FaultSteps]) -> str:
     """The fault of a step with its written targets: `kill leader`. Empty if the runs have different faults.
 
-    If the file names no target, it lists `fault_titles`, which say what the step did in any run.
+    If the file names no target, it lists the titles of `bars`, which say what the step did in any run.
     """
     fault = _if_all_same(step.fault if step else None for step in steps)
     if not fault:
@@ -129,8 +130,11 @@ def _written_title(steps: Sequence[Step | None], fault_titles: Sequence[str]) ->
     kind = fault_name.replace("_", " ")
     targets = [_written_target(step) for step in steps]
     if not all(targets):
-        return _listed_once(fault_titles, "or") or kind
-    return spaced(built_in_wording(fault).verb or f"{kind} at", _listed_once(targets, "or"))
+        return _listed_once([bar.title for bar in bars], "or") or kind
+    target = _listed_once(targets, "or")
+    if title := _if_all_same(bar.title_of_target or "" for bar in bars):
+        return title.replace("{nodes}", target)
+    return spaced(built_in_wording(fault).verb or f"{kind} at", target)
 
 
 def _if_all_same(values: Iterable[Value]) -> Value | None:
@@ -141,11 +145,15 @@ def _if_all_same(values: Iterable[Value]) -> Value | None:
 
 def _fault_titles(run: Run, step: InjectedStep) -> tuple[str, ...]:
     """What a step did in a run, in the words of the run's timeline: `n1 crashed`."""
+    return tuple(dict.fromkeys(bar.title for bar in _bars(run, step)))
+
+
+def _bars(run: Run, step: InjectedStep) -> list[FaultSteps]:
+    """The injections of a step in its run's timeline."""
     _, summary = run
     if summary.effects is None or summary.effects.timeline is None:
-        return ()
-    faults = (fault for fault in summary.effects.timeline.faults if (fault.label or fault.name) in step.labels)
-    return tuple(dict.fromkeys(fault.title for fault in faults))
+        return []
+    return [bar for bar in summary.effects.timeline.faults if (bar.label or bar.name) in step.labels]
 
 
 def _written_target(step: Step | None) -> str:
