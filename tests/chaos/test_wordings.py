@@ -11,9 +11,10 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.controller import Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.user_fault import declared_wording, load
+from splitbrain.cluster.journal import FaultInjected
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.measure.recording.fault_hits import hits
-from splitbrain.experiments.measure.recording.recorder import record
+from splitbrain.experiments.measure.recording.recorder import fault_record, record
 from splitbrain.experiments.results.harms.causes.conditions import _stalls
 from splitbrain.experiments.results.harms.table.step_titles import _written_title
 from splitbrain.experiments.results.judge.shortfalls import _of_hits, _of_stops
@@ -67,14 +68,14 @@ def test_built_in_wordings_have_only_known_placeholders():
         assert set(PLACEHOLDER.findall(wording.begins + wording.ends)) <= shared
 
 
-def run_of(act, declared=None):
+def run_of(act, declared=None, moves=lambda control: None):
     """The recording of a user's fault `Own` on n2 of three servers, for 2 s. Its event has been through JSON."""
 
     class Own(Fault, frozen=True):
         wording = declared or Wording()
 
         def inject(self, control, resolve, rng):
-            return Injected((1,), "n2 somehow", act(control))
+            return Injected((1,), "n2 somehow", act(control), moves=moves(control))
 
     stage = Stage(Step("own.py:Own", Own(), SECOND, None, 2 * SECOND), servers=3).until(4)
     entries = [
@@ -247,3 +248,9 @@ def test_a_users_step_that_hit_different_servers_has_its_title_with_the_written_
     run = run_of(act, declared)
     bar = FaultSteps("Own", "", 0, 1, 0, title_of_target=title_of_target(run.faults[0], run.topology))
     assert _written_title([Step("own.py:Own", {"nodes": "leader"}, SECOND)], [bar, bar]) == title
+
+
+def test_a_users_fault_may_give_its_nodes_as_a_set():
+    run = run_of(laying())
+    injected = FaultInjected(0, "Own", 0, {1}, "", links=(), wording=Wording(title="{nodes} muted"))
+    assert fault_title(fault_record(injected, 0, run.topology), run) == "n2 muted"

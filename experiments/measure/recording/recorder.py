@@ -223,7 +223,7 @@ def fault_record(
         planned_ns=item.planned_ns,
         injected_ns=injected_ns,
         healed_ns=healed_ns,
-        nodes=item.nodes,
+        nodes=tuple(item.nodes),  # a user's fault may give a set
         detail=item.detail,
         step=item.step,
         key=item.key,

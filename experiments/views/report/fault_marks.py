@@ -54,7 +54,8 @@ def rules(fault: FaultRecord, topology: Topology) -> list[Rule]:
 def _node_signs(fault: FaultRecord, topology: Topology, sites: Sequence[Site]) -> dict[NodeId, str]:
     if not wording_of(fault, topology).marks_nodes:
         return {}
-    if sides := sides_of(fault, topology) or sides_of_cuts(fault):
+    sides = sides_of(fault, topology) or sides_of_cuts(fault)
+    if sides and not fault.traits.mutes_nodes:
         letters = {node: letter for letter, side in zip(ascii_uppercase, sides, strict=False) for node in side}
         of_sites = ({*map(letters.get, site.servers), *filter(None, map(letters.get, site.clients))} for site in sites)
         return letters if any(len(of_site) > 1 for of_site in of_sites) else {}
