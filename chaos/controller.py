@@ -583,7 +583,8 @@ class Controller(Director):
         if injection not in self._keeping_calm:
             self._calm_since_ns = self._control.now_ns
         links, troubles = self._control.fresh_links(injection), self._control.take_troubles(injection)
-        self._record(FaultHealed(injection, links, troubles, began_ns))
+        disk_actions = self._control._take_disk_actions(injection)
+        self._record(FaultHealed(injection, links, troubles, began_ns, disk_actions))
 
     def _if_earlier(self, time_ns: int) -> int | None:
         """A time, or None if it is still now. Only in real time do injections and heals take a while."""

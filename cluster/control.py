@@ -17,7 +17,7 @@ from splitbrain.actors.load import Load, loads_together
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.settings import DurationNs, Settings
 from splitbrain.cluster.drains import Drains
-from splitbrain.cluster.fault_description import Action, actions_of_impairments, actions_of_rule
+from splitbrain.cluster.fault_description import ON_DISKS, Action, TimedAction, actions_of_impairments, actions_of_rule
 from splitbrain.cluster.journal import Links, Traffic
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.distributions import Distribution, median_ns
@@ -84,6 +84,7 @@ class Control(ABC):
         self._rule_sets: dict[int, tuple[LinkRule, ...]] = {}
         self._fresh_links: dict[int, dict[Links, None]] = {}  # by injection, each once and in order
         self._troubles: dict[int, list[LinkTrouble]] = {}  # of the rules that were removed, by injection
+        self._disk_actions: dict[int, list[TimedAction]] = {}  # of the impairments that were lifted, likewise
         self._numbers = 0
         self.commands: dict[int, Message] = {}  # the operator's, by number
         self._fresh_commands: list[int] = []
@@ -242,7 +243,9 @@ class Control(ABC):
         """Impair nodes, also across restarts. Returns the function that lifts the impairments."""
         number, impaired = self._numbers, tuple(nodes)
         self._numbers += 1
-        self._actions.extend(actions_of_impairments(impaired, impairments))
+        actions = list(actions_of_impairments(impaired, impairments))
+        self._actions.extend(actions)
+        injection, began_ns = self._injection, self.now_ns
         if impairments.inbox:
             impairments = msgspec.structs.replace(impairments, injection=self._injection)
         for node in impaired:
@@ -253,8 +256,15 @@ class Control(ABC):
             for node in impaired:
                 self._impairments[node].pop(number, None)
             self.apply_impairments({node: self.impairments(node) for node in impaired})
+            for action in actions:
+                if action.kind in ON_DISKS:
+                    self._disk_actions.setdefault(injection, []).append(TimedAction(action, began_ns, self.now_ns))
 
         return _once(heal)
+
+    def _take_disk_actions(self, injection: int) -> tuple[TimedAction, ...]:
+        """Return and forget what a healed injection did to disks."""
+        return tuple(self._disk_actions.pop(injection, ()))
 
     def impairments(self, node: NodeId) -> NodeImpairments:
         """How a node is impaired at present, by all faults together."""

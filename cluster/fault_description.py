@@ -14,6 +14,7 @@ LinkMark: TypeAlias = Literal["cut", "lossy", "slow"]
 """How the picture of a cluster marks a link, from the worst to the mildest."""
 ImpairmentKind: TypeAlias = Literal["block_writes", "slow_syncs", "slow_work", "change_clock"]
 ActionKind: TypeAlias = LinkMark | ImpairmentKind | Literal["crash", "kill", "pause"]
+ON_DISKS: tuple[ActionKind, ...] = ("block_writes", "slow_syncs")
 
 
 class Wording(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -50,6 +51,14 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True):
     nodes: tuple[NodeId, ...]  # of links: their sources
     targets: tuple[NodeId, ...] = ()  # of links
     time_ns: int = 0  # how much longer a slow sync takes, at the median
+
+
+class TimedAction(msgspec.Struct, frozen=True):
+    """An action, and when it was in force, in ns since the start of the run."""
+
+    action: Action
+    begin_ns: int
+    end_ns: int
 
 
 def actions_of_rule(rule: LinkRule) -> Iterator[Action]:

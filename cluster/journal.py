@@ -47,7 +47,7 @@ from splitbrain.actors.real.events import (
     WroteOutside,
     WroteToImage,
 )
-from splitbrain.cluster.fault_description import Action, Wording
+from splitbrain.cluster.fault_description import Action, TimedAction, Wording
 from splitbrain.cluster.journal_format import NEXT, Header, write_whole
 from splitbrain.cluster.models.link_rule import LinkTrouble
 
@@ -158,6 +158,7 @@ class FaultHealed(Event, frozen=True):
     links: tuple[Links, ...] = ()  # those that it laid rules on after its injection
     troubles: tuple[LinkTrouble, ...] = ()  # what its rules did to links; none in earlier releases
     began_ns: int | None = None  # when the heal began; None as in `FaultInjected`
+    disk_actions: tuple[TimedAction, ...] = ()  # what it did to disks, also in its moves; none in earlier releases
 
 
 SkipCause: TypeAlias = Literal["limit", "target", "unseen", "chance", "other"]

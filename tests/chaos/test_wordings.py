@@ -254,3 +254,15 @@ def test_a_users_fault_may_give_its_nodes_as_a_set():
     run = run_of(laying())
     injected = FaultInjected(0, "Own", 0, {1}, "", links=(), wording=Wording(title="{nodes} muted"))
     assert fault_title(fault_record(injected, 0, run.topology), run) == "n2 muted"
+
+
+def test_a_disk_is_stalled_only_while_a_faults_moves_block_it():
+    def moves(control):
+        yield SECOND // 2
+        lift = impairing(no_writes=True)(control)
+        yield SECOND
+        lift()
+
+    run = run_of(laying(), moves=moves)
+    stalls = [(span, lack.stalled) for span, lack in _stalls(None, run, *run.faults)]
+    assert stalls == [((1.5 * SECOND, 2.5 * SECOND), {1})]

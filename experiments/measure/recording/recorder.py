@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return, operations
 from splitbrain.actors.message import Event, NodeId
+from splitbrain.cluster.fault_description import TimedAction
 from splitbrain.cluster.journal import (
     Entry,
     FaultHealed,
@@ -100,6 +101,7 @@ class Recorder:
         self._injected: dict[int, tuple[int, FaultInjected]] = {}
         self._healed: dict[int, int] = {}
         self._heal_took_ns: dict[int, int] = {}
+        self._disk_actions: dict[int, tuple[TimedAction, ...]] = {}
         self._troubles: dict[int, tuple[LinkTrouble, ...]] = {}
         self._touched: Counter[int] = Counter()
         self._skipped: list[FaultSkipped] = []
@@ -162,6 +164,7 @@ class Recorder:
                 self._healed[item.number] = time_ns
                 self._heal_took_ns[item.number] = _took_ns(item, time_ns)
                 self._troubles[item.number] = item.troubles
+                self._disk_actions[item.number] = item.disk_actions
                 if item.links and item.number in self._injected:
                     at_ns, injected = self._injected[item.number]
                     self._injected[item.number] = at_ns, replace(injected, links=(injected.links or ()) + item.links)
@@ -195,6 +198,7 @@ class Recorder:
                     heal_took_ns=self._heal_took_ns.get(number, 0),
                     messages=self._touched[number],
                     troubles=self._troubles.get(number, ()),
+                    disk_actions=self._disk_actions.get(number, ()),
                 )
                 for number, (at_ns, item) in self._injected.items()
             ],
@@ -215,6 +219,7 @@ def fault_record(
     heal_took_ns: int = 0,
     messages: int = 0,
     troubles: tuple[LinkTrouble, ...] = (),
+    disk_actions: tuple[TimedAction, ...] = (),
 ) -> FaultRecord:
     """The record of an injection."""
     return FaultRecord(
@@ -231,6 +236,7 @@ def fault_record(
         messages=messages,
         links=item.links,
         troubles=troubles,
+        disk_actions=disk_actions,
         split=sides_of_links(item.links or (), item.nodes, topology) if item.fault == "partition" else None,
         injection_took_ns=_took_ns(item, injected_ns),
         heal_took_ns=heal_took_ns,

@@ -12,7 +12,7 @@ from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone
-from splitbrain.cluster.fault_description import Action, Wording
+from splitbrain.cluster.fault_description import Action, TimedAction, Wording
 from splitbrain.cluster.journal import (
     Deployed,
     DiskSynced,
@@ -61,6 +61,7 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     injection_took_ns: int = 0  # until `injected_ns`; 0 in the simulator, and in the runs of earlier releases
     heal_took_ns: int = 0  # until `healed_ns`, likewise
     actions: tuple[Action, ...] | None = None  # what its injection did; None in the runs of earlier releases
+    disk_actions: tuple[TimedAction, ...] = ()  # as in `FaultHealed`
     wording: Wording | None = None  # of a user's fault; views call `wording_of`, which covers all faults
 
     @property

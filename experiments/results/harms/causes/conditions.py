@@ -10,6 +10,7 @@ from splitbrain.actors.real.events import ProcessExited, ProcessRestarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.state.consistency import Level
 from splitbrain.chaos.schedule import every_step
+from splitbrain.cluster.fault_description import TimedAction
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
@@ -138,9 +139,11 @@ def _stalls(plan: Plan, recording: Recording, fault: FaultRecord) -> Iterator[tu
     """The disks that a fault kept from finishing any write."""
     from splitbrain.experiments.results.harms.causes.old_actions import disk_actions  # lazy: only for faults
 
-    span = Span(fault.injected_ns, max(fault.injected_ns, recording.fault_end_ns(fault)))
+    end_ns = max(fault.injected_ns, recording.fault_end_ns(fault))
     actions = disk_actions(fault, every_step(plan.chaos)) if fault.actions is None else fault.actions
-    for action in actions:
+    for timed in fault.disk_actions or [TimedAction(action, fault.injected_ns, end_ns) for action in actions]:
+        begin_ns = max(fault.injected_ns, timed.begin_ns)  # on Ray, an impairment takes a while to reach the hosts
+        action, span = timed.action, Span(begin_ns, max(begin_ns, timed.end_ns))
         if action.kind == "block_writes":
             yield span, Condition(stalled=frozenset(action.nodes))
         elif action.kind == "slow_syncs" and action.time_ns >= STALL_NS:
