@@ -1,5 +1,13 @@
 """What the cluster lacked at each time of a run, and why each request waited or failed.
 
+Terms:
+  condition  which nodes are down, starting, stalled or cut off at one time. It is the same for all services.
+  stalled    a node is stalled while its disk finishes no write.
+  cut        two sets of nodes between which no answer comes in time.
+  lack       what keeps a service from working: it has no server, no leader, or too few replicas.
+  state      a time in which one service has the same condition and the same lacks.
+  part       the plan of one service. `recording.known_of` has what its system declares, such as quorums and timeouts.
+
 calls.py            which services a workload needs
 conditions.py       which nodes were down, starting, stalled or cut off
   links.py          silent and lossy links

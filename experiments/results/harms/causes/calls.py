@@ -11,7 +11,7 @@ def called_services(plan: Plan, workload: str) -> set[str]:
 
 
 def needed_services(plan: Plan, recording: Recording, workload: str) -> set[str]:
-    """The service that a workload calls, and those that this calls, directly or not."""
+    """The services that a workload calls, and those that they call, directly or not."""
     needed = called_services(plan, workload)
     calls = _calls_between_services(plan, recording)
     while True:

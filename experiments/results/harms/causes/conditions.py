@@ -35,6 +35,7 @@ class Condition(NamedTuple):
 
     @property
     def silent(self) -> Nodes:
+        """The nodes that answer nobody, whatever their links do."""
         return self.down | self.stalled
 
     def are_apart(self, node: NodeId, other: NodeId) -> bool:
@@ -55,7 +56,7 @@ class Condition(NamedTuple):
         return answering.difference(*beyond_cuts) | (answering & {node})  # no cut keeps a node from itself
 
     def connected_to(self, entries: Nodes, servers: Iterable[NodeId]) -> Nodes:
-        """The entries, and those of some servers that they reach, directly or through others of them."""
+        """The nodes in `entries`, and those of `servers` that they reach, directly or through other such servers."""
         reached = newly_reached = entries
         unreached = set(servers)
         while newly_reached:
@@ -115,12 +116,12 @@ def _changes(plan: Plan, recording: Recording) -> list[_Change]:
     changes = []
     for observed in of_kinds(recording.events, *_DOWN, *_UP):
         changes.append(_Change(observed.time_ns, observed.node, begins=isinstance(observed.event, _DOWN)))
-    for span, condition in _of_faults(plan, recording):
+    for span, condition in _conditions_of_faults(plan, recording):
         changes += [_Change(span.begin_ns, condition, begins=True), _Change(span.end_ns, condition, begins=False)]
     return sorted(changes, key=attrgetter("at_ns"))
 
 
-def _of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Span, Condition]]:
+def _conditions_of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Span, Condition]]:
     """Each cut, start of a server and stall of a disk, with its time."""
     if not recording.faults and not any(of_kinds(recording.events, *_DOWN)):
         return
@@ -153,7 +154,7 @@ def _stalls(plan: Plan, recording: Recording, fault: FaultRecord) -> Iterator[tu
 
 
 def _patience_ns(recording: Recording, node: NodeId, fault: Span) -> int:
-    """From which length a sync is a stall: when it outlasts its fault, or every timeout of its service."""
+    """The least length of a sync that is a stall: that of its fault, or its service's longest timeout if less."""
     fault_ns = fault.end_ns - fault.begin_ns
     known = recording.known_of.get(recording.topology.service_of(node))
     if known and known.longest_timeout_ns:

@@ -1,4 +1,8 @@
-"""Whether each group of a service's servers has a leader that can work. Most services with a leader are one group."""
+"""Whether each group of a service's servers has a leader that can work.
+
+A *group* is a set of replicas that elects its own leader, such as a Raft group that keeps one range of keys. Most
+services with a leader are a single group, whose number is `ALL`.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
@@ -18,7 +22,7 @@ from splitbrain.experiments.measure.recording.leadership import ALL
 from splitbrain.experiments.results.harms.causes.conditions import Ability, Condition, Nodes
 from splitbrain.experiments.results.store.harms import OutageKind
 
-_KINDS = (RoleChanged, MembersChanged, RangeChanged, NodeStopped)
+_LEADER_EVENTS = (RoleChanged, MembersChanged, RangeChanged, NodeStopped)
 
 
 class LeaderChange(NamedTuple):
@@ -31,11 +35,12 @@ class LeaderChange(NamedTuple):
 
 
 def changes_of(recording: Recording) -> Iterator[LeaderChange]:
-    for observed in of_kinds(recording.events, *_KINDS, InGroup, RoleInGroup):
+    """The changes of all services, in order of time."""
+    for observed in of_kinds(recording.events, *_LEADER_EVENTS, InGroup, RoleInGroup):
         group, event = ALL, observed.event
         if isinstance(event, InGroup):
             group, event = event.group, event.event
-        if isinstance(event, _KINDS):
+        if isinstance(event, _LEADER_EVENTS):
             yield LeaderChange(observed.time_ns, observed.node, group, event)
 
 
@@ -43,7 +48,7 @@ class Leaders:
     """Follows the changes of one service. A group counts from its first leader on, until it is merged into another."""
 
     def __init__(self, recording: Recording, part: ServicePlan, changes: Sequence[LeaderChange]) -> None:
-        self._needed = _needed_replicas(part)
+        self._needed_replicas = _needed_replicas(part)
         self._replicas: dict[int, set[NodeId]] = defaultdict(set)
         members: dict[int, Configuration] = {}
         for _, node, group, event in changes:
@@ -64,12 +69,13 @@ class Leaders:
             self._replicas[ALL].update(servers)  # a standby may never emit a role
         self._ranges: dict[int, RangeChanged] = {}
         self._leaders: dict[int, set[NodeId]] = {}  # of each group that has ever had one
-        self._led: Counter[NodeId] = Counter()  # how many groups each server leads
+        self._groups_led: Counter[NodeId] = Counter()  # how many groups each server leads
         self._lacks: dict[int, OutageKind] = {}
         self._changed: set[int] = set()  # the groups that have had a change since the last call of `under`
         self._condition = Condition()
 
     def take(self, change: LeaderChange) -> None:
+        """Applies the next change. Its effect on the leaders is found at the next call of `under`."""
         _, node, group, event = change
         if isinstance(event, RangeChanged):
             self._take_range(group, event)
@@ -84,18 +90,19 @@ class Leaders:
         for other, other_keys in self._ranges.items():
             is_inside = keys.first < other_keys.first <= other_keys.end <= keys.end
             if is_inside and other_keys.version < keys.version:
-                self._led.subtract(self._leaders.get(other, ()))
+                self._groups_led.subtract(self._leaders.get(other, ()))
                 for by_group in (self._roles, self._leaders, self._lacks):
                     by_group.pop(other, None)
 
     def under(self, condition: Condition) -> Ability:
         """What any group lacks under a condition, after the changes so far. The leaders of all groups answer."""
+        # A new condition may affect any group. Under the same one, only the changed groups need another look.
         outdated = self._changed & self._roles.keys() if condition == self._condition else self._roles
         for group in outdated:
             self._update(group, condition)
         self._changed = set()
         self._condition = condition
-        all_leaders = frozenset(node for node, groups in self._led.items() if groups > 0)
+        all_leaders = frozenset(node for node, groups in self._groups_led.items() if groups > 0)
         if not self._leaders:  # no group has had a leader yet
             return Ability(lacks={"no_leader"}, answering=all_leaders)
         return Ability(set(self._lacks.values()), all_leaders, stalled_leaders=self._stalled_leaders(condition))
@@ -105,13 +112,15 @@ class Leaders:
         leaders = self._roles[group].leaders(condition.silent, condition.are_apart)
         if not leaders and group not in self._leaders:
             return  # it has yet to elect its first
-        self._led.subtract(self._leaders.get(group, ()))
-        self._led.update(leaders)
+        self._groups_led.subtract(self._leaders.get(group, ()))
+        self._groups_led.update(leaders)
         self._leaders[group] = leaders
         self._lacks.pop(group, None)
         if not leaders:
             self._lacks[group] = "no_leader"
-        elif all(len(condition.reached_by(leader, self._replicas[group])) < self._needed for leader in leaders):
+        elif all(
+            len(condition.reached_by(leader, self._replicas[group])) < self._needed_replicas for leader in leaders
+        ):
             self._lacks[group] = "too_few_replicas"
 
     def _stalled_leaders(self, condition: Condition) -> Nodes:
@@ -129,7 +138,10 @@ class Leaders:
 
 
 def _needed_replicas(part: ServicePlan) -> int:
-    """The replicas that a leader without voters needs for a commit, itself included."""
+    """How many replicas a leader must reach for a commit, itself included.
+
+    It is 1 for a system with voters, such as Raft, since `Roles` counts no leader that lacks their majority.
+    """
     settings = part.system.settings
     if part.system.name == "broker":
         return int(settings["min_in_sync"])

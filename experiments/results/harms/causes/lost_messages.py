@@ -28,7 +28,11 @@ def unrepaired_losses(plan: Plan, recording: Recording) -> list[LossyLinks]:
 
 
 def lossy_spans(recording: Recording, losses: Sequence[LossyLinks], nodes: Nodes, requests: Requests) -> Iterator[Span]:
-    """When the links between some nodes lost enough messages to explain the timeouts of their requests."""
+    """When the links between some nodes lost enough messages to explain the timeouts of their requests.
+
+    If links lose 1%, a request times out with a chance of up to 1 - 0.99^10 = 9.6%. Of 100 requests, the loss then
+    explains up to 9.6 + 3 * sqrt(9.6) + 1 = 19.8 timeouts. If there are more, it explains none of them.
+    """
     on_path = [links for links in losses if links.sources & nodes and links.targets & nodes]
     changes_ns = {at_ns for links in on_path for at_ns in links.span}
     changes_ns |= {at_ns for fault in recording.faults for at_ns in (fault.injected_ns, recording.fault_end_ns(fault))}
@@ -36,9 +40,11 @@ def lossy_spans(recording: Recording, losses: Sequence[LossyLinks], nodes: Nodes
         lost_share = max((links.share for links in on_path if links.span.cut(*span)), default=0)
         if not lost_share:
             continue
-        due = requests.due_in(span)
+        in_span = requests.due_in(span)
         chance_of_any_loss = 1 - (1 - lost_share) ** MOST_MESSAGES
-        expected_timeouts = due.sizes.sum() * chance_of_any_loss
-        timeouts = due.sizes[np.isin(due.errors, TIMEOUTS)].sum()
-        if timeouts <= expected_timeouts + DEVIATIONS * sqrt(expected_timeouts) + 1:
+        expected_timeouts = in_span.sizes.sum() * chance_of_any_loss
+        timeouts = in_span.sizes[np.isin(in_span.errors, TIMEOUTS)].sum()
+        # The 1 allows for a single timeout where hardly any is expected.
+        most_explained = expected_timeouts + DEVIATIONS * sqrt(expected_timeouts) + 1
+        if timeouts <= most_explained:
             yield span

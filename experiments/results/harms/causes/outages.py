@@ -2,6 +2,9 @@
 
 They come from the servers' record (`states.py`), so they don't depend on what clients sent or how long they waited.
 Requests serve only as a cross-check: a time in which clients did get their answers is no outage.
+
+A time without a leader is a *failover* if a fault began it and an election ended it. It is a *handover*, and no outage,
+if it is short and no fault began it.
 """
 
 from collections.abc import Iterator, Sequence
@@ -23,6 +26,7 @@ from splitbrain.experiments.results.store.harms import Outage, OutageKind
 SHORT_FAULT_NS = 2 * SECOND  # a failover includes the wait for servers that are back this soon
 RECOVERY_NS = SECOND // 10  # a shorter recovery ends no outage, as when a leader resumes and is deposed at once
 HANDOVER_NS = SECOND // 2  # enough for a vote between continents
+HELD_FACTOR = 2  # an outage held up a request that took over so many times as long as any answered during it
 
 
 class _Lack(NamedTuple):
@@ -51,7 +55,7 @@ def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -
     states_by_service = states_of(plan, recording)
     measured_span = measured(recording)
     for lack in _lacks(states_by_service[service], kind):
-        begin_ns = lack.span.begin_ns if lack.before else _after_start_ns(lack.during, measured_span)
+        begin_ns = lack.span.begin_ns if lack.before else _first_election_outage_ns(lack.during, measured_span)
         begin_ns = max(measured_span.begin_ns, begin_ns)
         end_ns = min(measured_span.end_ns, lack.span.end_ns)
         if begin_ns >= end_ns or (kind == "no_leader" and _is_handover(lack)):
@@ -76,11 +80,12 @@ def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -
 def _confirmed_begin_ns(plan: Plan, recording: Recording, service: str, first_state: ServiceState, span: Span) -> int:
     """When an outage began, given the answers that clients got in its span; the span's end if those disprove it."""
     is_stall = not first_state.condition.stalled.isdisjoint(recording.topology.services[service])
-    requests = _affected(plan, recording, service, span, with_indirect=is_stall)
+    requests = _affected_requests(plan, recording, service, span, with_indirect=is_stall)
     if not requests:
         return span.begin_ns
     answered_until_ns = _answered_until_ns(merged(requests), span)
-    # A buffer may hide the beginning of a stall. Otherwise, early answers are those of other keys.
+    # A buffer may take writes for a while after a disk stalls, so such an outage begins when the answers stop. In any
+    # other outage, early answers are those of other keys, and only answers up to its end disprove it.
     if is_stall or answered_until_ns == span.end_ns:
         return answered_until_ns
     return span.begin_ns
@@ -97,7 +102,9 @@ def _staying_leaders(lack: _Lack) -> Nodes:
     return leaders
 
 
-def _affected(plan: Plan, recording: Recording, service: str, span: Span, *, with_indirect: bool) -> list[Requests]:
+def _affected_requests(
+    plan: Plan, recording: Recording, service: str, span: Span, *, with_indirect: bool
+) -> list[Requests]:
     """The requests that an outage would hit, by group. If clients write, an answered read does not disprove it."""
     table = table_of(recording)
     callers = set()
@@ -105,29 +112,29 @@ def _affected(plan: Plan, recording: Recording, service: str, span: Span, *, wit
         services = needed_services(plan, recording, workload) if with_indirect else called_services(plan, workload)
         if service in services:
             callers.add(workload)
-    due = {group: requests.due_in(span) for group, requests in table.requests.items() if group.workload in callers}
-    writes = [requests for group, requests in due.items() if group.function not in READS]
-    failed_reads = [requests.where(~requests.served) for group, requests in due.items() if group.function in READS]
-    return writes + failed_reads if writes else list(due.values())
+    in_span = {group: requests.due_in(span) for group, requests in table.requests.items() if group.workload in callers}
+    writes = [requests for group, requests in in_span.items() if group.function not in READS]
+    failed_reads = [requests.where(~requests.served) for group, requests in in_span.items() if group.function in READS]
+    return writes + failed_reads if writes else list(in_span.values())
 
 
 def _answered_until_ns(requests: Requests, span: Span) -> int:
     """Until when all requests that were due in a span got answers without waiting for its end."""
     is_ok = requests.served & (requests.outcomes == OK)
-    is_within = is_ok & (requests.ended_ns < span.end_ns)
+    is_answered_in_span = is_ok & (requests.ended_ns < span.end_ns)
     waits_ns = requests.ended_ns - requests.due_ns
     # The last requests end after the span even if nothing holds them up.
-    is_held = ~requests.served | (waits_ns > 2 * waits_ns[is_within].max(initial=0))
-    if is_within.any() and not is_held.any():
+    is_held = ~requests.served | (waits_ns > HELD_FACTOR * waits_ns[is_answered_in_span].max(initial=0))
+    if is_answered_in_span.any() and not is_held.any():
         return span.end_ns
     first_held_ns = requests.due_ns[is_held].min(initial=span.end_ns)
-    is_earlier = is_within & (requests.due_ns < first_held_ns)
+    is_earlier = is_answered_in_span & (requests.due_ns < first_held_ns)
     return int(requests.ended_ns[is_earlier].max(initial=span.begin_ns))
 
 
 def _lacks(states: Sequence[ServiceState], kind: OutageKind) -> Iterator[_Lack]:
     """Each time in which a service lacked something."""
-    times: list[slice] = []
+    times: list[slice] = []  # for each lack, the indexes of its states
     for index, state in enumerate(states):
         if kind not in state.lacks:
             continue
@@ -141,8 +148,12 @@ def _lacks(states: Sequence[ServiceState], kind: OutageKind) -> Iterator[_Lack]:
         yield _Lack(before, states[time], after)
 
 
-def _after_start_ns(states: Sequence[ServiceState], span: Span) -> int:
-    """From when the first election is an outage: once a fault hinders it, or throughout if it never ends."""
+def _first_election_outage_ns(states: Sequence[ServiceState], span: Span) -> int:
+    """From when a lack with which the run begins, as in the first election, counts as an outage.
+
+    It counts from the start if it outlasts the measured `span`, and else from when a fault first hinders it. If none
+    does, the result is its end, so that nothing of it counts.
+    """
     end_ns = states[-1].span.end_ns
     if end_ns >= span.end_ns:
         return 0

@@ -18,24 +18,29 @@ class Quorums:
         self._part = part
         self._system = system_in_plan(plan, part.system)
         self._servers = recording.topology.services[part.name]
-        self._needed = 0  # so many of the servers must reach each other
+        self._quorum_size = 0  # how many servers one of them must reach, itself included; 0 without quorums
         known = recording.known_of.get(part.name)
         if known and known.has_voters:
             self._servers = known.deciders
-            self._needed = majority(len(self._servers))
+            self._quorum_size = majority(len(self._servers))
         elif known and known.quorums:
-            self._needed = max(min(quorum.r, quorum.w) for quorum in known.quorums.values())
+            # A workload can do something while it has the smaller of its quorums, and every workload must be able to.
+            self._quorum_size = max(min(quorum.r, quorum.w) for quorum in known.quorums.values())
 
     def under(self, condition: Condition, *, has_first_ring: bool) -> Ability:
-        """The service's ability. Only while it has its first ring is it known which servers own which keys."""
+        """What the service can do under a condition.
+
+        A store on a ring is judged key by key, but only while it has its first ring, since the owners of the keys are
+        not known after that. In all other cases it is enough that any server reaches a quorum.
+        """
         up = frozenset(self._servers) - condition.silent
-        if not self._needed:
+        if not self._quorum_size:
             return Ability(answering=up if self._system.any_server else None)
         if len(up) == len(self._servers) and not condition.cuts:
             return Ability(answering=up)
         if has_first_ring and (ability := self._on_ring(condition)):
             return ability
-        is_enough = any(len(condition.reached_by(server, self._servers)) >= self._needed for server in up)
+        is_enough = any(len(condition.reached_by(server, self._servers)) >= self._quorum_size for server in up)
         return Ability() if is_enough else Ability(lacks={"too_few_replicas"})
 
     def _on_ring(self, condition: Condition) -> Ability | None:

@@ -1,4 +1,8 @@
-"""Whether the keys of a Dynamo-style store have the replicas that their consistency levels need."""
+"""Whether the keys of a Dynamo-style store have the replicas that their consistency levels need.
+
+A *partition* is a part of the ring here, not a fault: all its keys have the same replicas, its *owners*. A *level* is a
+consistency level, such as `quorum`. A *coordinator* is the server that takes a request and asks the owners.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
@@ -27,6 +31,7 @@ class Replicas:
         workloads = [workload for workload in plan.workloads if (workload.service or plan.parts[0].name) == service]
         # A store that no workload calls directly is asked at its default levels.
         callers_settings = [workload.settings for workload in workloads] or [{}]
+        # The level `any` needs no replica, since a hint is enough.
         self._levels = {level for caller in callers_settings for level in _levels(caller, settings)} - {"any"}
 
     def under(self, condition: Condition) -> tuple[set[tuple[int, Level]], Nodes]:
@@ -36,7 +41,7 @@ class Replicas:
         for coordinators in self._alike_coordinators(condition):
             reached = condition.reached_by(coordinators[0], self._servers)
             region = self._regions[coordinators[0]]
-            missing = self._missing(self._affected(reached), reached, region)
+            missing = self._unserved_by(self._partitions_of_unreached(reached), reached, region)
             first_missing = next(missing, None)
             if first_missing is None:
                 unserved = set()
@@ -46,7 +51,7 @@ class Replicas:
             else:
                 # Only the partitions that are still unserved need a look, which saves time on a large ring.
                 partitions = {partition for partition, _ in unserved}
-                unserved.intersection_update(self._missing(partitions, reached, region))
+                unserved.intersection_update(self._unserved_by(partitions, reached, region))
         return unserved or set(), frozenset(serving)
 
     def _alike_coordinators(self, condition: Condition) -> Iterable[list[NodeId]]:
@@ -62,16 +67,17 @@ class Replicas:
             groups.setdefault(key, []).append(server)
         return groups.values()
 
-    def are_all_keys(self, short: set[tuple[int, Level]]) -> bool:
-        return len({partition for partition, _ in short}) == self._ring.layout.partitions
+    def are_all_keys(self, unserved: set[tuple[int, Level]]) -> bool:
+        """Whether every partition is unserved at some level."""
+        return len({partition for partition, _ in unserved}) == self._ring.layout.partitions
 
-    def _affected(self, reached: Nodes) -> Iterator[int]:
+    def _partitions_of_unreached(self, reached: Nodes) -> Iterator[int]:
         """The partitions of each server that is not reached."""
         for server in self._servers:
             if server not in reached:
                 yield from self._ring.owned_by(server)
 
-    def _missing(self, partitions: Iterable[int], reached: Nodes, region: str) -> Iterator[tuple[int, Level]]:
+    def _unserved_by(self, partitions: Iterable[int], reached: Nodes, region: str) -> Iterator[tuple[int, Level]]:
         """Those of the partitions, with their levels, that a coordinator in this region can't serve."""
         states = {server: (self._regions[server], server in reached) for server in self._servers}
         unmet: dict[tuple[object, ...], list[Level]] = {}  # by the owners' states, which many partitions share
@@ -81,20 +87,20 @@ class Replicas:
                 continue
             owner_states = tuple(map(states.get, owners))
             if owner_states not in unmet:
-                unmet[owner_states] = self._unmet(owners, reached, region)
+                unmet[owner_states] = self._unmet_levels(owners, reached, region)
             levels = unmet[owner_states]
             if levels and self._settings.quorum == "sloppy":
-                levels = self._unmet(owners, frozenset(self._covered(partition, reached)), region)
+                levels = self._unmet_levels(owners, frozenset(self._covered_owners(partition, reached)), region)
             for level in levels:
                 yield partition, level
 
-    def _unmet(self, owners: tuple[NodeId, ...], answered: Nodes, region: str) -> list[Level]:
+    def _unmet_levels(self, owners: tuple[NodeId, ...], answered: Nodes, region: str) -> list[Level]:
         """The levels that the answers of these servers don't meet, for a coordinator in this region."""
         return [
             level for level in self._levels if not met(requirements(level, owners, self._regions, region), answered)
         ]
 
-    def _covered(self, partition: int, reached: Nodes) -> Iterator[NodeId]:
+    def _covered_owners(self, partition: int, reached: Nodes) -> Iterator[NodeId]:
         """The owners that answer, or for which a fallback node of a sloppy quorum does."""
         regions = self._regions
         free = [node for node in self._ring.stand_ins(partition) if node in reached]

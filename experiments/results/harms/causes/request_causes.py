@@ -2,6 +2,7 @@
 
 If several held, the one counts that held for the largest part of the wait. So a request that is sent to a dead leader
 lacks a leader if the election takes most of its timeout, and else it waits for a silent server.
+Some causes have a weight below 1: 400 ms without a leader beat 700 ms of saturation, which count as 350 ms.
 
 Most causes hold for all requests in some periods, and form a `_Timeline`. A few depend on the server to which an
 operation went. Both sorts are offered to a `_BestCauses`, which keeps the best for each request.
@@ -30,7 +31,9 @@ from splitbrain.experiments.results.store.harms import DELIVERY, TOO_FEW_REPLICA
 
 # The time for which a cause held counts in full, except for these two.
 SATURATION_WEIGHT = 0.5  # a saturated server still answers, so an outage explains more
-LOSS_WEIGHT = 0.25  # the record does not show whose messages were lost, so any other fact explains more
+LOST_MESSAGES_WEIGHT = 0.25  # the record does not show whose messages were lost, so other facts explain more
+WAIT_TOLERANCE = 2  # in a very long run, a request stands for operations whose waits are within this factor of its own
+# The errors that a starting server can explain while its service works.
 START_ERRORS = ("connection-refused", "connection-reset", "unreachable", *TOO_FEW_REPLICAS)
 
 
@@ -75,6 +78,7 @@ class _BestCauses:
         self.causes = np.full(len(requests.due_ns), None, object)
 
     def offer(self, timeline: _Timeline) -> None:
+        """Gives the timeline's cause to each request for which it held longer than the best so far."""
         held_ns = timeline.held_ns(self._requests)
         is_better = held_ns > self._held_ns
         self._held_ns[is_better] = held_ns[is_better]
@@ -83,7 +87,7 @@ class _BestCauses:
     def offer_for_operation(self, cause: Cause, *, due_ns: int, wait_ns: int, held_ns: int) -> None:
         """Offers the cause of one operation to the requests that may stand for it: due then, and about as long."""
         for index in range(bisect_left(self._due_ns, due_ns), bisect_right(self._due_ns, due_ns)):
-            is_about_as_long = wait_ns / 2 <= self._ended_ns[index] - due_ns <= 2 * wait_ns
+            is_about_as_long = wait_ns / WAIT_TOLERANCE <= self._ended_ns[index] - due_ns <= WAIT_TOLERANCE * wait_ns
             if is_about_as_long and held_ns > self._held_ns[index]:
                 self._held_ns[index] = held_ns
                 self.causes[index] = cause
@@ -101,7 +105,7 @@ def causes_of(
         for service, timeline in service_timelines + cut_off_timelines(group.region, group.workload):
             if group.function == DELIVERY or service in needed_by(group.workload):
                 best.offer(timeline)
-    for group, timeline in _loss_timelines(plan, recording, requests):
+    for group, timeline in _lost_message_timelines(plan, recording, requests):
         best_by_group[group].offer(timeline)
     for operation, held_ns, cause in _causes_of_operations(plan, recording):
         group = Group(recording.topology.regions[operation.node], operation.workload, operation.function)
@@ -112,7 +116,7 @@ def causes_of(
     return {group: best.causes.tolist() for group, best in best_by_group.items()}
 
 
-def _loss_timelines(
+def _lost_message_timelines(
     plan: Plan, recording: Recording, requests: Mapping[Group, Requests]
 ) -> Iterator[tuple[Group, _Timeline]]:
     """For each group, when lossy links on the path of its requests explain their timeouts."""
@@ -129,7 +133,7 @@ def _loss_timelines(
         spans = lossy_spans(recording, lossy_links, nodes, group_requests)
         periods = [(span, Cause(kind="lost_messages")) for span in spans]
         if periods:
-            yield group, _Timeline(periods, weight=LOSS_WEIGHT, errors=TIMEOUTS)
+            yield group, _Timeline(periods, weight=LOST_MESSAGES_WEIGHT, errors=TIMEOUTS)
 
 
 def _nodes_on_path(recording: Recording, region: str, services: Iterable[str]) -> Nodes:
@@ -239,6 +243,7 @@ def _cut_off_timelines(plan: Plan, recording: Recording, region: str, workload: 
 
     @cache
     def in_reach(condition: Condition) -> Nodes:
+        """The servers that the clients reach, directly or through other servers."""
         entries = frozenset().union(*(condition.reached_by(client, called_servers) for client in clients))
         return condition.connected_to(entries, topology.servers)
 

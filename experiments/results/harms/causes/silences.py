@@ -2,6 +2,9 @@
 
 A server is silent if it is down, paused, stalled or cut off. `Unanswered` says for which server a caller waited in
 vain, and the history says which one answered in the end.
+
+For example, a client waits 1 s for n1, which is paused, and then gets its answer from the leader n2. The operation has
+lost 1 s to n1. Had there been no leader meanwhile, it would have lost nothing to n1, since nobody could answer.
 """
 
 from bisect import bisect_right
@@ -24,9 +27,9 @@ from splitbrain.experiments.results.harms.causes.conditions import Condition, No
 from splitbrain.experiments.results.harms.causes.states import ServiceState
 from splitbrain.experiments.results.store.harms import Cause
 
-LEAST_NS = 50 * MS  # a shorter wait may be a round trip
-MOST_ANSWERS = 20  # of a key, that are searched for one by another server
-MOST_WAITS = 200_000  # that are kept in memory; the later ones of a longer run get no cause
+LEAST_SILENCE_NS = 50 * MS  # a shorter wait may be a round trip
+MOST_ANSWERS = 20  # only so many answers for a key are searched for one that another server gave
+MOST_WAITS = 200_000  # only so many waits are kept in memory; the later ones of a longer run get no cause
 _END_NS = attrgetter("end_ns")
 _STATE_END_NS = attrgetter("span.end_ns")
 
@@ -66,14 +69,14 @@ class Silences:
             waits_by_process[process].append(wait)
         cause_of = cache(self._cause)
         for operation in self._slow_operations(self._impaired_span()):
-            losses = []
+            silent_waits = []
             for wait in self._waits(operation, waits_by_process.get(operation.process, ())):
                 if lost_ns := self._lost_ns(wait, operation):
-                    losses.append((lost_ns, wait))
-            total_ns = sum(lost_ns for lost_ns, _ in losses)
-            if total_ns >= LEAST_NS:
-                _, longest = max(losses)
-                servers = frozenset(wait.server for _, wait in losses)
+                    silent_waits.append((lost_ns, wait))
+            total_ns = sum(lost_ns for lost_ns, _ in silent_waits)
+            if total_ns >= LEAST_SILENCE_NS:
+                _, longest = max(silent_waits)
+                servers = frozenset(wait.server for _, wait in silent_waits)
                 cause = cause_of(longest.server, servers, longest.timeout_ns, longest.has_retry)
                 yield Silence(operation, total_ns, cause)
 
@@ -84,28 +87,32 @@ class Silences:
             spans += [state.span for state in states if state.condition != Condition()]
         return Span(min(span.begin_ns for span in spans), max(span.end_ns for span in spans))
 
-    def _cause(self, main: NodeId, servers: Nodes, timeout_ns: int, has_retry: bool) -> Cause:
+    def _cause(self, longest_silent: NodeId, servers: Nodes, timeout_ns: int, has_retry: bool) -> Cause:
+        """The cause names only the silent servers of one service: that of the server which was awaited longest."""
         topology = self._recording.topology
         return Cause(
             kind="silent_server",
-            service=topology.service_of(main) if len(self._states) > 1 else "",
-            servers=tuple(map(topology.name, sorted(servers.intersection(topology.peers(main))))),
+            service=topology.service_of(longest_silent) if len(self._states) > 1 else "",
+            servers=tuple(map(topology.name, sorted(servers.intersection(topology.peers(longest_silent))))),
             timeout_ms=round(timeout_ns / MS, 1),
             has_retry=has_retry,
         )
 
     def _slow_operations(self, span: Span) -> Iterable[Operation]:
-        """The operations that overlap a span, and took at least LEAST_NS."""
+        """The operations that overlap a span, and took at least LEAST_SILENCE_NS."""
         history = self._recording.history
         end_ns = self._recording.end_ns
         if isinstance(history, LongHistory):
             where = "invoke_ns < ? AND coalesce(ended_ns, ?) >= greatest(invoke_ns + ?, ?)"
-            return (operation for _, operation in history.placed(where, span.end_ns, end_ns, LEAST_NS, span.begin_ns))
+            return (
+                operation
+                for _, operation in history.placed(where, span.end_ns, end_ns, LEAST_SILENCE_NS, span.begin_ns)
+            )
         return (
             operation
             for operation in history
             if operation.invoke_ns < span.end_ns
-            and (operation.ended_ns or end_ns) >= max(operation.invoke_ns + LEAST_NS, span.begin_ns)
+            and (operation.ended_ns or end_ns) >= max(operation.invoke_ns + LEAST_SILENCE_NS, span.begin_ns)
         )
 
     def _waits_in_vain(self) -> Iterator[tuple[int, _Wait]]:
@@ -114,7 +121,7 @@ class Silences:
         if next(of_kinds(events, Unanswered), None) is None:
             return
         origins: dict[int, int] = {}  # for the process of each call between services, the client process that caused it
-        resent_ns: dict[int, int] = {}
+        resent_ns: dict[int, int] = {}  # by process, when it last gave up on a server, and so began its next wait
         for observed in of_kinds(events, Unanswered, CallBegan):
             event, now_ns = observed.event, observed.time_ns
             if isinstance(event, CallBegan):
@@ -127,7 +134,7 @@ class Silences:
                     yield origins.get(event.process, event.process), wait
 
     def _waits(self, operation: Operation, in_vain: Sequence[_Wait]) -> Iterator[_Wait]:
-        """The waits of an operation and of its calls, given all on behalf of its process."""
+        """The waits of an operation and of its calls. `in_vain` has all unanswered waits of the operation's process."""
         sent_ns = operation.invoke_ns
         end_ns = operation.ended_ns or self._recording.end_ns
         for index in range(bisect_right(in_vain, sent_ns, key=_END_NS), len(in_vain)):
@@ -159,6 +166,7 @@ class Silences:
             state = states[index]
             if state.span.begin_ns >= end_ns:
                 break
+            # If the state does not show who could answer, an actual answer must prove that another server could.
             if state.answering is not None or self._has_other_answer(wait, state, operation.key):
                 lost_ns += state.span.cut(begin_ns, end_ns)
         return lost_ns

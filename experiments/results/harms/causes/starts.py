@@ -12,27 +12,31 @@ from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import Span
 
-_WAITS = ("start_delay_ns", "gossip_settle_ns")  # the settings of Dynamo
+_WAITS = ("start_delay_ns", "gossip_settle_ns")  # the settings of Dynamo whose sum is the length of a start
 
 
 def starts_of(plan: Plan, recording: Recording) -> Iterator[tuple[NodeId, Span]]:
-    """A model starts for as long as its settings and its events say, and a real server until it answers its probe."""
+    """Each restart of a server, with the time until it took clients or stopped again.
+
+    A modelled server starts for as long as its settings and its events say, and a real one until it answers its probe.
+    """
     lengths_ns = _planned_lengths_ns(plan, recording)
+    # A real server's start has no planned length, so it lasts until an event ends it.
     lengths_ns |= {observed.node: recording.end_ns for observed in of_kinds(recording.events, Answering)}
     if not lengths_ns:
         return
     starts: dict[NodeId, Span] = {}
-    kinds = NodeStarted, ProcessRestarted, StartProlonged, Answering, NodeStopped, ProcessExited
-    for observed in of_kinds(recording.events, *kinds):
+    event_types = NodeStarted, ProcessRestarted, StartProlonged, Answering, NodeStopped, ProcessExited
+    for observed in of_kinds(recording.events, *event_types):
         now_ns, node = observed.time_ns, observed.node
         match observed.event:
             case NodeStarted(incarnation=0):
-                pass
+                pass  # the first start is no restart
             case NodeStarted() | ProcessRestarted() if node in lengths_ns:
                 starts[node] = Span(now_ns, now_ns + lengths_ns[node])
             case StartProlonged(by_ns=by_ns) if node in starts:
                 starts[node] = Span(starts[node].begin_ns, starts[node].end_ns + by_ns)
-            case _ if node in starts:
+            case _ if node in starts:  # it answers, stops or exits
                 begin_ns, end_ns = starts.pop(node)
                 yield node, Span(begin_ns, min(end_ns, now_ns))
     yield from starts.items()

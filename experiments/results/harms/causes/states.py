@@ -70,7 +70,11 @@ def _states(
     conditions_by_ns: Mapping[int, Condition],
     changes: Sequence[LeaderChange],
 ) -> list[ServiceState]:
-    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring."""
+    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring.
+
+    A service is judged by its leaders if its servers emit roles, and else by its quorums. If the record hides its
+    groups, it is only known to lack something while no server is up.
+    """
     # A run that records only roles does not show the members and merges of Raft groups.
     are_groups_hidden = InGroup in recording.unrecorded and InGroup in system_in_plan(plan, part.system).events
     has_leaders = not are_groups_hidden and any(isinstance(change.event, RoleChanged) for change in changes)
@@ -141,7 +145,7 @@ def _state(period: _Period, ability: Ability, servers: Iterable[NodeId]) -> Serv
     lacks, answering = ability.lacks, ability.answering
     if (condition.down | condition.starting).issuperset(servers):
         lacks = {"no_server", *lacks} - {"too_few_replicas"}
-    if lacks:
+    if lacks:  # no server counts as answering then, even if only some keys lack replicas
         answering = frozenset()
     elif answering is not None:
         answering -= condition.starting
