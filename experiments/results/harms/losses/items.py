@@ -28,7 +28,7 @@ class JudgedRun(NamedTuple):
     plan: Plan
     recording: Recording
     metrics: Metrics
-    has_failed_check: bool  # whether a check has failed because of a lost write
+    has_check_found_loss: bool  # a failed check can prove a loss that only an ordinary read shows
 
 
 class Item(NamedTuple):
@@ -37,7 +37,7 @@ class Item(NamedTuple):
     name: str
     models: tuple[str, ...]  # the models of the workloads that write it
     missing: Callable[[JudgedRun], Iterable["Missing"]]  # finds each missing one, as its write and its fate
-    proof: str = ""  # a metric that counts acknowledged ones which are gone, also without a final phase
+    loss_metric: str | None = None  # counts the acknowledged ones that are gone, also without a final phase
 
     def is_written_in(self, recording: Recording) -> bool:
         return any(model in self.models for model in recording.models.values())
@@ -57,6 +57,7 @@ def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
     if metrics.get("confirmed_lost") and not do_final_reads_show_all:
         from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
 
+        # A process and a time of invocation identify an operation.
         recorded = {(write.process, write.invoke_ns): write for write in lost_in_promotions(plan, recording)}
     yield from ((write, "lost") for write in recorded.values())
     for write, fate in chain(_of_registers_and_sets(judged), _of_siblings(judged)):
@@ -65,20 +66,21 @@ def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
 
 
 def _of_registers_and_sets(judged: JudgedRun) -> Iterator["Missing"]:
+    """The missing writes of registers and sets. A failed check proves the loss only of a set's elements."""
     recording = judged.recording
     stale = stale_reads(recording)
-    may_have_losses = stale and (stale.missed_finally or (stale.missed_last and judged.has_failed_check))
+    may_have_losses = stale and (stale.missed_finally or (stale.missed_last and judged.has_check_found_loss))
     if not may_have_losses:
         return
     for history in histories_by_store(recording):
         for write, fate in _last_reads(recording).of_registers_and_sets(history):
-            is_proven = fate == "unproven" and judged.has_failed_check and write.function in ADDS
+            is_proven = fate == "unproven" and judged.has_check_found_loss and write.function in ADDS
             yield write, "lost" if is_proven else fate
 
 
 def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
     """The missing puts of `siblings`. In a store that keeps the last write, one may only have been overwritten."""
-    plan, recording, metrics, has_failed_check = judged
+    plan, recording, metrics, has_check_found_loss = judged
     if "siblings" not in recording.models.values() or not any(
         store.lost for _, store in judged_stores(Sample(recording, ()))
     ):
@@ -91,14 +93,14 @@ def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
         return (write for write in writes if write.invoke_ns > written_ns)
 
     overwriting = overwriting_workloads(plan, recording)
-    not_replaced = set()
-    if overwriting:
+    newer_than_reads = set()
+    if overwriting:  # a put that is newer than what the reads return was not overwritten, but is missing all the same
         newer = missing_of_keys(recording, "siblings", newer_than_result)
-        not_replaced = {(write.process, write.invoke_ns) for write, _ in newer}
-    # The workload ends with reads of its own, which are final where they meet every write.
-    is_proven = has_failed_check or (metrics.get("writes_lost") and not servers_without_overlap(recording))
+        newer_than_reads = {(write.process, write.invoke_ns) for write, _ in newer}
+    # The workload ends with reads of its own. They prove a loss if their quorums overlap those of all writes.
+    is_proven = has_check_found_loss or (metrics.get("writes_lost") and not servers_without_overlap(recording))
     for write, fate in missing_of_keys(recording, "siblings", _lacked_puts):
-        if write.workload in overwriting and (write.process, write.invoke_ns) not in not_replaced:
+        if write.workload in overwriting and (write.process, write.invoke_ns) not in newer_than_reads:
             yield write, "overwritten"
         else:
             yield write, "lost" if fate == "unproven" and is_proven else fate
@@ -121,6 +123,8 @@ def _of_services(recording: Recording, model: str, lacked: "Lacked") -> Iterator
 
 
 def _missing_messages(judged: JudgedRun) -> Iterator["Missing"]:
+    """The messages that the last reads lack."""
+
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         return _not_among(read.result, writes, read)
 
@@ -128,12 +132,14 @@ def _missing_messages(judged: JudgedRun) -> Iterator["Missing"]:
 
 
 def _missing_orders(judged: JudgedRun) -> Iterator["Missing"]:
+    """The orders that the last reads lack. A failed check proves their loss."""
+
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         orders = _result(read)[0]  # the result is the orders, and then their events
         return _not_among(orders, writes, read)
 
     for write, fate in _of_services(judged.recording, "orders", lacked):
-        is_proven = fate == "unproven" and judged.has_failed_check
+        is_proven = fate == "unproven" and judged.has_check_found_loss
         yield write, "lost" if is_proven else fate
 
 
@@ -159,8 +165,8 @@ def _result(read: Operation) -> Any:
 def _not_among(values: Any, writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
     """The writes that were acknowledged before a read began, and whose values are not among `values`."""
     shown = set(values)
-    due = (write for write in writes if write.outcome == "ok" and (write.return_ns or 0) < read.invoke_ns)
-    return (write for write in due if write.value not in shown)
+    acknowledged = (write for write in writes if write.outcome == "ok" and (write.return_ns or 0) < read.invoke_ns)
+    return (write for write in acknowledged if write.value not in shown)
 
 
 def _lacked_puts(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:

@@ -1,6 +1,8 @@
 """Judges the workload `siblings` by the rule of a store that keeps only the last write of a key.
 
 There a put also replaces values that its client had not seen. Metrics count those as lost, and later reads as stale.
+Here a read is stale only if it misses a later write. If a put of `a` ends before a put of `b` begins, a read after both
+is stale if it returns `a`, but not if it returns only `b`. If the two puts overlap, it may return either.
 """
 
 from bisect import bisect_left, bisect_right
@@ -17,6 +19,8 @@ from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS, by
 from splitbrain.experiments.measure.recording.services import of_workloads
 from splitbrain.experiments.measure.users.table import Table
 
+_BEFORE_RUN_NS = -1  # earlier than any operation
+
 
 class WriteOrder:
     """The puts and deletes of one key in real time. Those that overlap may have either order."""
@@ -27,21 +31,22 @@ class WriteOrder:
         puts = [write for write in writes if write.function == "put"]
 
         def end_ns(write: Operation) -> int:
+            """The latest time at which a write can have taken effect."""
             return ENDLESS_NS if write.return_ns is None else write.return_ns + clock_bound_ns
 
         self._written_ns = {value_of(put): end_ns(put) for put in puts}
         # Entry n of `_deleted_ns` is the latest end among the first n deletes to begin.
         self._delete_begins_ns = [delete.invoke_ns for delete in deletes]
-        self._deleted_ns = list(accumulate(map(end_ns, deletes), max, initial=-1))
+        self._deleted_ns = list(accumulate(map(end_ns, deletes), max, initial=_BEFORE_RUN_NS))
         # Entry n of `_latest_begins_ns` is the latest beginning among the first n puts to end.
         puts.sort(key=end_ns)
         self._put_ends_ns = list(map(end_ns, puts))
-        self._latest_begins_ns = list(accumulate((put.invoke_ns for put in puts), max, initial=-1))
+        self._latest_begins_ns = list(accumulate((put.invoke_ns for put in puts), max, initial=_BEFORE_RUN_NS))
 
     def written_ns(self, read: Operation) -> int:
-        """The latest time at which a read's result can have been written; -1 for that of a new key."""
+        """The latest time at which a read's result can have been written; `_BEFORE_RUN_NS` for a new key."""
         if shown := shown_by(read):
-            return max(self._written_ns.get(value, -1) for value in shown)
+            return max(self._written_ns.get(value, _BEFORE_RUN_NS) for value in shown)
         deletes_begun = bisect_right(self._delete_begins_ns, read.return_ns or 0)
         return self._deleted_ns[deletes_begun]
 

@@ -1,6 +1,10 @@
 """The harms that are lost writes: a client saw them acknowledged, and they are proven gone.
 
 The proof is final reads, a failed check, or the servers' record. A write that any server still returns is not lost.
+
+For each kind of item, such as writes or messages, `items.py` finds the missing ones and their fates. Here those of one
+fate are counted in a `_Tally`, which becomes a harm. If there is no harm, it remains to decide whether the reads prove
+that nothing was lost, or leave that open.
 """
 
 from collections import Counter, defaultdict
@@ -38,12 +42,12 @@ from splitbrain.experiments.results.store.timeline import UserGroup
 if TYPE_CHECKING:
     from splitbrain.experiments.results.harms.losses.missing_writes import Fate
 
-MOST_SPANS = 100  # of a harm; those that are less than a second apart are joined too
+MOST_SPANS = 100  # a harm has about so many spans at most, since closer ones are joined
 UNREADABLE = (NoValue, TypeError, ValueError, LookupError)  # a user's class may give results of any shape
-_LOST = ("lost", "lost-write", "order-lost")  # the violations by which checks name a loss that no metric proves
-_OF_LAST_READS = ("set", "carts-kept")  # checks that find only the losses which last to the end
+_LOSS_VIOLATIONS = ("lost", "lost-write", "order-lost")  # the names that checks give to a loss
+_CHECKS_OF_LAST_READS = ("set", "carts-kept")  # checks that find only the losses which last to the end
 _STORING_MODELS = {model for item in ITEMS for model in item.models}  # their workloads write what can be lost
-_UNDELIVERED = {"messages": "undelivered_messages", "orders": "events_lost"}  # the metric of each model
+_UNDELIVERED_METRICS = {"messages": "undelivered_messages", "orders": "events_lost"}  # the metric of each model
 
 
 def losses_of(
@@ -54,14 +58,14 @@ def losses_of(
     *,
     row_at: Callable[[int], int] | None = None,
 ) -> tuple[Harm, ...] | None:
-    """The losses of a whole recording; None if it shows none, but could not have shown all.
+    """The losses of a whole recording. They are empty if it proves that there were none, and None if it can't tell.
 
     Args:
         row_at: gives the row of the table that covers a time in ns, if the run has rows.
     """
-    judged = JudgedRun(plan, recording, metrics, has_failed_check=_has_check_found_loss(verdicts))
+    judged = JudgedRun(plan, recording, metrics, has_check_found_loss=_has_check_found_loss(verdicts))
     harms: list[Harm] = []
-    is_certain = _STORING_MODELS.issuperset(recording.models.values())
+    may_have_unseen_loss = not _STORING_MODELS.issuperset(recording.models.values())  # other models can't be judged
     for item in ITEMS:
         tallies: dict[Fate, _Tally] = defaultdict(lambda: _Tally(recording, row_at))
         try:
@@ -69,9 +73,9 @@ def losses_of(
                 for write, fate in item.missing(judged):
                     tallies[fate].add(write)
         except UNREADABLE:
-            is_certain = False
+            may_have_unseen_loss = True
         if tallies:  # even a missing write that is not proven lost leaves a doubt
-            is_certain = False
+            may_have_unseen_loss = True
         harms += _harms(judged, item, tallies)
     harms += _lost_records(recording)
     if harms:
@@ -80,65 +84,78 @@ def losses_of(
         reads = final_reads(recording)
         if why_unfinished(recording, reads):
             return _doubt_about_unread_keys(recording, [read for _, read in reads])
-    return () if is_certain and _are_all_read(recording, metrics) else None
+    if may_have_unseen_loss or not _have_reads_shown_all_writes(recording, metrics):
+        return None
+    return ()
 
 
 def _has_check_found_loss(verdicts: Iterable[Verdict]) -> bool:
     failed = [verdict for verdict in verdicts if verdict.valid is False]
-    return any(violation.property in _LOST for verdict in failed for violation in verdict.violations)
+    return any(violation.property in _LOSS_VIOLATIONS for verdict in failed for violation in verdict.violations)
 
 
 def _doubt_about_unread_keys(recording: Recording, reads: Sequence[Operation]) -> tuple[Harm] | None:
-    """An unknown loss if all final reads of some key failed. A key that any server returned is not in doubt."""
+    """The result for a run whose final reads are incomplete, and show no loss.
+
+    If all final reads of some key failed, it is a harm that says that losses are unknown. Otherwise it is None.
+    """
     unread_keys = {read.key for read in reads} - {read.key for read in reads if read.outcome == "ok"}
     if unread_keys:
         for item in ITEMS:
             if item.is_written_in(recording):
-                return (_loss_of_count(item.name, 0, is_unknown=True),)
+                return (_loss_of_count(item.name, count=0, is_unknown=True),)
     return None
 
 
 def checks_losses(plan: Plan, recording: Recording) -> bool:
-    """False if clients wrote what final reads can show, but the run has neither those nor a check for lost writes."""
+    """Whether a run looks for lost writes, by final reads or by a check, or has no writes to look for."""
     names = (split_check_name(name)[0] for name in checkers_of(plan))
     checkers = (CHECKERS[name] for name in names if name in CHECKERS)
-    if recording.final or any("lost-write" in checker.finds or checker.name in _OF_LAST_READS for checker in checkers):
+    has_check = any("lost-write" in checker.finds or checker.name in _CHECKS_OF_LAST_READS for checker in checkers)
+    if recording.final or has_check:
         return True
     storing_workloads = {name for name, model in recording.models.items() if model in _STORING_MODELS}
-    return not any(
+    has_writes = any(
         group.workload in storing_workloads and group.function not in READS and requests.answered.any()
         for group, requests in table_of(recording).requests.items()
     )
+    return not has_writes
 
 
 def _lost_records(recording: Recording) -> list[Harm]:
     """The committed records that the new leader of a log lacked. Its consumers may have got them before."""
     has_log = HighWatermark in (recording.system_events or ())
     count = sum(partition.lost for partition in progress(recording).partitions.values()) if has_log else 0
-    return [_loss_of_count("record", count, is_unknown=False)] if count else []
+    return [_loss_of_count("record", count)] if count else []
 
 
-def _are_all_read(recording: Recording, metrics: Metrics) -> bool:
-    """Whether the reads of a run, none of which lacks a write, have shown all of its writes."""
+def _have_reads_shown_all_writes(recording: Recording, metrics: Metrics) -> bool:
+    """Whether a run in which no write is missing has read enough to prove that none was lost.
+
+    For registers and sets, whose models are `MODELS`, the metrics tell. Any other workload must have read each key
+    after its last write, and `siblings` needs both.
+    """
     models = set(recording.models.values())
-    if not models.isdisjoint((*MODELS, "siblings")) and not counts_all_losses(metrics):
+    has_registers_or_sets = not models.isdisjoint(MODELS)
+    if (has_registers_or_sets or "siblings" in models) and not counts_all_losses(metrics):
         return False
-    # The metrics have vouched for the workloads of `MODELS`. Any other must read each key after its last write.
     other_workloads = {name: model for name, model in recording.models.items() if model not in MODELS}
     last_write_ns, last_read_ns = _last_writes_and_reads_ns(recording, other_workloads)
+    if not last_write_ns and not has_registers_or_sets:
+        return False  # nothing was written, so nothing was shown to be kept
     # A last read may lack a write that is still on its way, which is no sign of a loss, but leaves it open.
     wait_ns = 0 if recording.final else settle_times_in(recording).after_write_ns
     is_read = all(at_ns + wait_ns < last_read_ns.get(key, 0) for key, at_ns in last_write_ns.items())
-    is_delivered = all(metrics.get(name) == 0 for model, name in _UNDELIVERED.items() if model in models)
-    may_have_writes = bool(last_write_ns) or not models.isdisjoint(MODELS)
-    return may_have_writes and is_read and is_delivered
+    is_delivered = all(metrics.get(name) == 0 for model, name in _UNDELIVERED_METRICS.items() if model in models)
+    return is_read and is_delivered
 
 
 def _last_writes_and_reads_ns(recording: Recording, models: dict[str, str]) -> tuple[dict[str, int], dict[str, int]]:
     """By key, when its last write was acknowledged, and when its last successful read began.
 
     Args:
-        models: those of the workloads to look at, by name. One whose reads return all its writes counts as one key.
+        models: the model of each workload to look at. A read of `siblings` or `carts` returns one key. A read of any
+            other model returns all that its workload wrote, so the workload's name serves as the key.
     """
     last_write_ns: dict[str, int] = {}
     last_read_ns: dict[str, int] = {}
@@ -157,17 +174,19 @@ def _last_writes_and_reads_ns(recording: Recording, models: dict[str, str]) -> t
 
 @dataclass
 class _Tally:
-    """The missing writes of one harm."""
+    """Counts the missing writes of one item and fate, with their users and the times of their acknowledgements."""
 
     recording: Recording
     row_at: Callable[[int], int] | None
     count: int = 0
     counts_by_row: Counter[int] = field(default_factory=Counter)
     users: set[UserGroup] = field(default_factory=set)
-    times_ns: dict[int, tuple[int, int]] = field(default_factory=dict)  # the first and last of each step of time
+    # Time is divided into intervals of `_resolution_ns`. For each, only the first and the last time are kept.
+    times_ns: dict[int, tuple[int, int]] = field(default_factory=dict)
 
     @property
-    def _step_ns(self) -> int:
+    def _resolution_ns(self) -> int:
+        """Writes that are closer than this belong to one span of the harm."""
         return max(SECOND, self.recording.end_ns // MOST_SPANS)
 
     def add(self, write: Operation) -> None:
@@ -176,19 +195,20 @@ class _Tally:
         if self.row_at:
             self.counts_by_row[self.row_at(at_ns)] += 1
         self.users.add(_users_of(self.recording, write))
-        step = at_ns // self._step_ns
-        first_ns, last_ns = self.times_ns.get(step, (at_ns, at_ns))
-        self.times_ns[step] = min(first_ns, at_ns), max(last_ns, at_ns)
+        interval = at_ns // self._resolution_ns
+        first_ns, last_ns = self.times_ns.get(interval, (at_ns, at_ns))
+        self.times_ns[interval] = min(first_ns, at_ns), max(last_ns, at_ns)
 
-    def harm(self, item: str, count: int, *, is_unknown: bool) -> Harm:
-        """A harm with this count. It has users and times only if these writes are all that it counts."""
-        if count != self.count:
-            return _loss_of_count(item, count, is_unknown=is_unknown)
-        spans = _joined(self.times_ns.values(), self._step_ns)
+    def harm(self, item: str, *, is_unknown: bool = False) -> Harm:
+        """The loss of these writes, of which there must be one at least.
+
+        Its share is theirs among all that the same users had acknowledged in its spans.
+        """
+        spans = _joined(self.times_ns.values(), self._resolution_ns)
         return replace(
-            _loss_of_count(item, count, is_unknown=is_unknown),
+            _loss_of_count(item, self.count, is_unknown=is_unknown),
             users=tuple(sorted(self.users)),
-            share=count / _acknowledged(self.recording, self.users, spans),
+            share=self.count / _acknowledged(self.recording, self.users, spans),
             length_ms=sum(end_ns - begin_ns for begin_ns, end_ns in spans) / 1e6,
             spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in spans),
         )
@@ -196,29 +216,47 @@ class _Tally:
 
 def _harms(judged: JudgedRun, item: Item, tallies: Mapping["Fate", _Tally]) -> Iterator[Harm]:
     """Up to three harms of an item: for those that are lost, those that were overwritten, and those in doubt."""
-    lost, overwritten, unknown = tallies["lost"], tallies["overwritten"], tallies["unknown"]
-    is_write = item.name == "write"
-    # A metric counts what any final read lacks, so it adds only what later writes hide from them.
-    counted_by_metric = int(judged.metrics.get(item.proof, 0)) if is_write or not judged.recording.final else 0
-    if count := max(lost.count, counted_by_metric):
-        tally = lost if lost.count else tallies["unproven"]
-        harm = tally.harm(item.name, count, is_unknown=False)
-        # Writes that only an ordinary read lacks are the lost ones only if the metric counts just as many.
-        counts_by_row = tally.counts_by_row if tally is lost or tally.count == count else {}
-        yield replace(
-            harm,
-            is_lower_bound=is_write and _may_hide_more(harm, judged.metrics),
-            acknowledged_by_row=tuple(map(RowCount._make, sorted(counts_by_row.items()))),
-        )
-    if overwritten.count:
-        yield replace(overwritten.harm(item.name, overwritten.count, is_unknown=False), is_overwritten=True)
-    if unknown.count:
-        yield unknown.harm(item.name, unknown.count, is_unknown=True)
+    if loss := _proven_loss(judged, item, lost=tallies["lost"], unproven=tallies["unproven"]):
+        yield replace(loss, is_lower_bound=item.name == "write" and _may_hide_more(loss, judged.metrics))
+    if tallies["overwritten"].count:
+        yield replace(tallies["overwritten"].harm(item.name), is_overwritten=True)
+    if tallies["unknown"].count:
+        yield tallies["unknown"].harm(item.name, is_unknown=True)
+
+
+def _proven_loss(judged: JudgedRun, item: Item, *, lost: _Tally, unproven: _Tally) -> Harm | None:
+    """The harm of the items that are lost; None if there are none.
+
+    Its count is that of `lost` or that of the item's metric, whichever is larger. A metric does not say which items it
+    counts, so the harm has users and times only if a tally has just as many. If the metric counts 3, for example:
+      3 or more in `lost`                  the harm is that of those.
+      1 or 2 in `lost`                     it has the count of 3, and the rows of those in `lost`.
+      none in `lost`, but 3 in `unproven`  the metric proves those, and the harm is theirs.
+      otherwise                            it has only the count.
+    """
+    count = max(lost.count, _lost_by_metric(judged, item))
+    if not count:
+        return None
+    tally = unproven if not lost.count and unproven.count == count else lost
+    harm = tally.harm(item.name) if tally.count == count else _loss_of_count(item.name, count)
+    return replace(harm, acknowledged_by_row=tuple(map(RowCount._make, sorted(tally.counts_by_row.items()))))
+
+
+def _lost_by_metric(judged: JudgedRun, item: Item) -> int:
+    """How many items their metric proves lost."""
+    if item.loss_metric is None:
+        return 0
+    # With a final phase, most metrics also count an item that only one server lacks, which is not lost. That of writes
+    # is still needed, since it counts the losses that later writes hide from the final reads.
+    if judged.recording.final and item.name != "write":
+        return 0
+    return int(judged.metrics.get(item.loss_metric, 0))
 
 
 def _may_hide_more(loss: Harm, metrics: Metrics) -> bool:
-    """Whether later writes may have replaced further lost ones, so that no read could miss those."""
-    # The servers' own record has them all, unless its entries could not be matched with writes, as if a term recurs.
+    """Whether further writes may be lost unseen, because later writes replaced their values before any read."""
+    # `confirmed_lost` is from the servers' own record, which has all losses. They are all in the harm if it counts as
+    # many, or more than the reads show. Otherwise the record's entries could not be matched with writes.
     confirmed = metrics.get("confirmed_lost")
     if confirmed and (loss.count >= confirmed or loss.count > metrics.get("writes_lost", 0)):
         return False
@@ -231,7 +269,10 @@ def _users_of(recording: Recording, write: Operation) -> UserGroup:
 
 
 def _joined(times_ns: Iterable[tuple[int, int]], gap_ns: int) -> list[Span]:
-    """Spans that cover these first and last times. Like all spans, they don't include their ends."""
+    """Spans that cover these first and last times, joined if less than `gap_ns` lies between them.
+
+    A span does not include its end, so each ends 1 ns after its last time.
+    """
     spans: list[Span] = []
     for first_ns, last_ns in sorted(times_ns):
         if spans and first_ns - spans[-1].end_ns < gap_ns:
@@ -255,7 +296,7 @@ def _acknowledged(recording: Recording, users: set[UserGroup], spans: Sequence[S
     return count
 
 
-def _loss_of_count(item: str, count: int, *, is_unknown: bool) -> Harm:
+def _loss_of_count(item: str, count: int, *, is_unknown: bool = False) -> Harm:
     """A loss of which only the count is known."""
     return Harm(
         kind="lost",

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.recording.final_phase import final_reads, fi
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 
 Fate: TypeAlias = Literal[
-    "lost",
+    "lost",  # every server's final read lacks it, or there is another proof
     "overwritten",  # by a write that had not seen it, in a store that keeps the last write
     "unknown",  # a server whose final read failed may have it
     "unproven",  # only an ordinary read lacks it
@@ -50,7 +50,7 @@ class LastReads:
                 continue
             missed_by_all = set.intersection(*(set(writes.all_missed_by(read)) for read in reads))
             for number in missed_by_all:
-                acknowledged_ns = writes.ends_ns[number] - bound_ns
+                acknowledged_ns = writes.ends_ns[number] - bound_ns  # `Writes` has added the clocks' bound
                 fates[reads[0].key, acknowledged_ns].append(self._fate(reads))
         if not fates:
             return
@@ -70,8 +70,8 @@ class LastReads:
         missed_by_read = []
         for read in reads:
             missed_by_read.append({(write.process, write.invoke_ns): write for write in lacked(writes, read)})
-        for call, write in missed_by_read[0].items():
-            if all(call in missed for missed in missed_by_read):
+        for write_id, write in missed_by_read[0].items():
+            if all(write_id in missed for missed in missed_by_read):
                 yield write, self._fate(reads)
 
     def _deciding(self, reads: Iterable[Operation]) -> list[Operation]:

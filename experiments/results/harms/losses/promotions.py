@@ -43,7 +43,10 @@ def _acknowledged_writes(recording: Recording, workloads: set[str]) -> Iterator[
 
 
 def _matched(writes: Sequence[Operation], times_ns: Iterable[int], clock_bound_ns: int) -> Iterator[int]:
-    """For each time, the index of the open write that ends first, if one is left. Both come in order of time."""
+    """For each time, the index of the open write that ends first, if one is left. Both come in order of time.
+
+    Take writes from 10 to 100 ms and from 20 to 50 ms. The time 30 ms gets the second, and 70 ms gets the first.
+    """
     next_index = 0
     open_writes: list[tuple[int, int]] = []  # a heap of each one's `return_ns` and index
     for at_ns in times_ns:

@@ -1,7 +1,7 @@
 """Counts *remnants*: values that a final read shows although a write had removed them.
 
 A replica that only lags returns such values too. So if the final reads of a run differ, a remnant is proven only if
-every server returns it.
+every server returns it. It is found like a lost write: the removal is the write that all final reads lack.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
