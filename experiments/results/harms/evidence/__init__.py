@@ -1,5 +1,11 @@
 """The evidence of a run: all that the search for harms needs of its recording. It depends on no baseline.
 
+Terms:
+  due          a request is due when its user wants to send it. Its wait counts from then.
+  served       a request is served if it got its answer in time, or if the run ended too soon to tell.
+  closed loop  a workload whose clients wait for each answer before they send again.
+  lag          how late a host on Ray ran its work because the machine was busy. It is no fault of the design.
+
 evidence.py       its types: the requests, and the facts beside them
 file.py           keeps it in the run's folder
 classes.py        whether each request failed, was refused, stale, slow or fine

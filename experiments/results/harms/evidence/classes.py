@@ -13,13 +13,14 @@ class Classes(NamedTuple):
     """Counts of requests, in arrays of one shape. A request is in the first class that fits it."""
 
     failed: Column  # no answer, or an error; a failed compare is an answer
-    refused: Column
-    stale: Column
-    slow: Column
+    refused: Column  # the service replied that it would not do it
+    stale: Column  # a read that missed an acknowledged write
+    slow: Column  # see `classify`
     fine: Column
 
     @property
     def answered(self) -> Column:
+        """Unlike `RequestColumns.answered`, this leaves out the refusals."""
         return self.stale + self.slow + self.fine
 
     @property
@@ -35,6 +36,7 @@ def classify(evidence: Evidence, harms: Iterable[Harm] = ()) -> Classes:
     facts, requests = evidence
     is_slow = requests.late > 0
     for harm in harms:
+        # Only a slowdown has `slow_from_ms`: for each group of its users, the least wait that is slow.
         for group, limit_ms in zip(harm.users, harm.slow_from_ms, strict=False):
             if limit_ms is not None:
                 of_group = requests.of(frozenset([facts.users.index(group)]))

@@ -51,7 +51,7 @@ def _deliveries(recording: Recording) -> Deliveries | None:
     waiting: dict[Value, Operation] = {}  # the sends of the messages that no consumer has got yet
     first_delivery_ns = None
     for at_ns, message, send in heapq.merge(_sends(recording), _takes(recording), key=itemgetter(0)):
-        if send:
+        if send:  # otherwise it is a `take`
             waiting[message] = send
         elif delivered := waiting.pop(message, None):
             messages.add(delivered, got_ns=at_ns)
@@ -60,17 +60,23 @@ def _deliveries(recording: Recording) -> Deliveries | None:
     # Without any delivery, only a fault in a system that is known to have consumers shows that some were due.
     if first_delivery_ns is None and not (recording.faults and EventTaken in (recording.system_events or ())):
         return None
-    if waiting and not waiting.keys().isdisjoint(_effects(recording)):  # some consumer works without `take`
+    if waiting and not waiting.keys().isdisjoint(
+        _messages_with_effect(recording)
+    ):  # some consumer works without `take`
         return None
     for send in waiting.values():
         messages.add(send, got_ns=None)
-    return Deliveries(_judged_requests(recording, messages, first_delivery_ns))
+    return Deliveries(_requests_with_served(recording, messages, first_delivery_ns))
 
 
-def _judged_requests(
+def _requests_with_served(
     recording: Recording, messages: "_Messages", first_delivery_ns: int | None
 ) -> dict[Group, Requests]:
-    """Each group's requests, of which those are `served` that came in time, or that might still have come in time."""
+    """Each group's requests, of which those are `served` that came in time, or that might still have come in time.
+
+    A message is in time if it took at most the usual wait plus its workload's `late_margin`. One that never came is
+    excused if it was sent within that margin plus the longest wait before the end of the run.
+    """
     disturbed_ns = min(
         [recording.end_ns, *recording.rate_changes_ns, *(fault.earliest_ns for fault in recording.faults)]
     )
@@ -84,8 +90,8 @@ def _judged_requests(
             continue
         margin_ns = recording.late_margins_ns.get(group.workload, LATE_MARGIN_NS)
         came_in_time = requests.ended_ns - requests.due_ns <= _usual_wait_ns(requests, disturbed_ns) + margin_ns
-        lately_ns = recording.end_ns - margin_ns
-        may_still_come = requests.due_ns >= lately_ns - _longest_wait_ns(requests, disturbed_ns, lately_ns)
+        near_end_ns = recording.end_ns - margin_ns
+        may_still_come = requests.due_ns >= near_end_ns - _longest_wait_ns(requests, disturbed_ns, near_end_ns)
         by_group[group] = requests._replace(served=np.where(requests.answered, came_in_time, may_still_come))
     return by_group
 
@@ -106,7 +112,7 @@ def _takes(recording: Recording) -> Iterator[tuple[int, Value, Operation | None]
             yield observed.time_ns, call.value, None
 
 
-def _effects(recording: Recording) -> Iterator[Value]:
+def _messages_with_effect(recording: Recording) -> Iterator[Value]:
     """The messages whose effects each workload's last read shows."""
     for name, model in recording.models.items():
         if model not in SENDS:
@@ -126,9 +132,9 @@ def _usual_wait_ns(requests: Requests, disturbed_ns: int) -> float:
     return percentiles((usual.ended_ns - usual.due_ns).astype(float), usual.sizes, 50)[0]
 
 
-def _longest_wait_ns(requests: Requests, disturbed_ns: int, lately_ns: int) -> int:
-    """The longest wait without faults or at the end of the run, where consumers may be working through a backlog."""
-    is_counted = requests.answered & ((requests.ended_ns <= disturbed_ns) | (requests.ended_ns >= lately_ns))
+def _longest_wait_ns(requests: Requests, disturbed_ns: int, near_end_ns: int) -> int:
+    """The longest wait that ended before the first fault, or near the end, when consumers may have a backlog."""
+    is_counted = requests.answered & ((requests.ended_ns <= disturbed_ns) | (requests.ended_ns >= near_end_ns))
     return int((requests.ended_ns - requests.due_ns)[is_counted].max(initial=0))
 
 
@@ -136,7 +142,7 @@ class _Alike(NamedTuple):
     """What the messages that count at one index have in common."""
 
     due_ns: int
-    wait_class: int
+    wait_class: int  # the wait in ns; in a very long run its logarithm, so that similar waits are alike
     is_delivered: bool
 
 
@@ -150,6 +156,7 @@ class _Messages:
         self._ended_ns: dict[Group, dict[_Alike, int]] = defaultdict(dict)  # of the first of those that are alike
 
     def add(self, send: Operation, *, got_ns: int | None) -> None:
+        """Counts a message that a consumer got at `got_ns`, or never if that is None."""
         if send.invoke_ns >= self._recording.asked_until_ns:
             return
         due_ns = send.invoke_ns // self._step_ns * self._step_ns

@@ -63,6 +63,7 @@ class RequestColumns(NamedTuple):
 
     @property
     def is_mostly_lag(self) -> Mask:
+        """The requests of whose wait the machine's lag can explain at least the share `EXPLAINS`."""
         return np.asarray((self.lag_ns > 0) & (self.lag_ns >= EXPLAINS * self.waits_ns))
 
     def where(self, chosen: slice | NDArray[np.bool_] | Indexes) -> "RequestColumns":
@@ -88,10 +89,10 @@ class Planned(NamedTuple):
     """Where a fault stands in the schedule."""
 
     key: str  # the key of its step; empty in the runs of earlier releases
-    at_ns: int
+    at_ns: int  # when the schedule wanted it; it may have begun later
     is_intermittent: bool = False  # it strikes now and then, as lossy links and restart loops do
     is_command: bool = False  # an operator's command, which is momentary unless a heal undoes it
-    heal_took_ns: int = 0  # as in `FaultRecord`
+    heal_took_ns: int = 0  # from the beginning of its heal to the end of the fault
 
 
 class _StepChange(NamedTuple):
@@ -107,7 +108,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
 
     span: Span  # the measured time
     faults: tuple[FaultSpan, ...]  # with a momentary one for each change of load, in order of time
-    step_ns: int  # the resolution of due times
+    step_ns: int  # the resolution of due times; unrelated to the steps of the schedule
     users: tuple[UserGroup, ...]
     closed_loops: frozenset[str]  # the workloads whose clients wait for each answer before they send again
     errors: tuple[str, ...]  # "" stands for none
@@ -115,15 +116,15 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     outages: tuple[Outage, ...]
     losses: tuple[Harm, ...] | None  # None: the run's reads don't show whether writes were lost
     idle_spans: dict[str, tuple[Span, ...]] = {}  # by workload, its phases with a rate of 0
-    checks_losses: bool = True  # see `Impact` for these two
-    keeps_last_write: bool = False
+    checks_losses: bool = True  # False if clients wrote, but neither final reads nor a check looked for losses
+    keeps_last_write: bool = False  # a store settles conflicts by the last write, so it overwrites some
     has_whole_table: bool = False  # no request or fault of the table of users is left out, so it can be made again
     replies: tuple[FirstReply, ...] = ()
     exits: tuple[Exit, ...] = ()
     first_start_losses: tuple[FirstStartLoss, ...] = ()
-    proven_remnants: dict[str, int] = {}  # see `Impact`
+    proven_remnants: dict[str, int] = {}  # by metric, the removed values that all final reads still show
     planned: dict[str, Planned] = {}  # by the label of each fault
-    lag_factors: dict[str, float] = {}  # see `Impact` for these three
+    lag_factors: dict[str, float] = {}  # see `lag_effect.py` for these three
     lag_margin_ms: float | None = None
     lag_nears_timeout: bool = False
 

@@ -21,7 +21,7 @@ from splitbrain.experiments.measure.recording.restarted_exits import restarted_e
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Facts
 from splitbrain.experiments.results.store.harms import NO_ROW, Exit, FirstStartLoss
 
-FILES_NAMED = 10
+MOST_NAMED_FILES = 10  # any further lost files are only counted
 
 
 class _ExitKey(NamedTuple):
@@ -30,7 +30,7 @@ class _ExitKey(NamedTuple):
     node: NodeId
     is_before_run: bool
     has_restart: bool
-    fault: str
+    fault: str  # the name of the step that they followed
     row: int
     status: int
 
@@ -48,7 +48,7 @@ _NO_STEP = _Step("", NO_ROW)
 def exits_of(recording: Recording, facts: Facts) -> Iterator[Exit]:
     """An `Exit` for each server, status and step that it followed. Those before the run are counted apart."""
     alike: dict[_ExitKey, list[Exit]] = {}
-    draining: set[NodeId] = set()
+    draining: set[NodeId] = set()  # the servers in a planned stop
     restarted = {(seen.node, seen.time_ns) for server in restarted_exits(recording).values() for seen in server.exits}
     for seen in of_kinds(recording.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
         match seen.event:
@@ -60,7 +60,7 @@ def exits_of(recording: Recording, facts: Facts) -> Iterator[Exit]:
                 pass  # a planned stop during a fault of the disk
             case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
                 fault, row = _step_before(facts, seen.time_ns) if seen.time_ns > 0 else _NO_STEP
-                ended = Exit(
+                server_exit = Exit(
                     server=recording.topology.name(seen.node),
                     status=status,
                     count=1,
@@ -70,8 +70,8 @@ def exits_of(recording: Recording, facts: Facts) -> Iterator[Exit]:
                     row=row,
                     has_restart=(seen.node, seen.time_ns) in restarted,
                 )
-                key = _ExitKey(seen.node, ended.is_before_run, ended.has_restart, fault, row, status)
-                alike.setdefault(key, []).append(ended)
+                key = _ExitKey(seen.node, server_exit.is_before_run, server_exit.has_restart, fault, row, status)
+                alike.setdefault(key, []).append(server_exit)
     for key in sorted(alike, key=lambda key: key.node):
         yield replace(alike[key][0], count=len(alike[key]))
 
@@ -81,14 +81,14 @@ def first_start_losses(recording: Recording, facts: Facts) -> Iterator[FirstStar
     for seen in of_kinds(recording.events, FirstFilesLost):
         assert isinstance(seen.event, FirstFilesLost)
         row = _step_before(facts, power_cut_ns(recording, seen.node, seen.time_ns)).row
-        files = (
-            _named_files(seen.event.paths, _next_failure_log(recording, seen.node, seen.time_ns)) or seen.event.files
-        )
+        log = _next_failure_log(recording, seen.node, seen.time_ns)
+        # The runs of earlier releases have no paths, but only the finished text.
+        files = _named_files(seen.event.paths, log) or seen.event.files
         yield FirstStartLoss(server=recording.topology.name(seen.node), files=files, row=row)
 
 
 def _step_before(facts: Facts, at_ns: int) -> _Step:
-    """The step that an event at some time follows."""
+    """The step that an event at some time follows. An event up to `SLACK_NS` before a step counts as after it."""
     felt_ns = at_ns + SLACK_NS
     if felt_ns < (facts.disturbed_ns or 0):
         return _NO_STEP
@@ -104,8 +104,8 @@ def _next_failure_log(recording: Recording, node: NodeId, since_ns: int) -> str:
 
 
 def _named_files(paths: tuple[str, ...], log: str) -> str:
-    """The first few, and how many others. Those that the log mentions come first, since one may have been fatal."""
+    """A text such as "wal, a, b and 3 more". The files that the log mentions come first, as one may have been fatal."""
     words = {word.rstrip(".") for word in re.findall(r"[\w.+@-]+", log)}
     ordered = sorted(paths, key=lambda path: os.path.basename(path) not in words)
-    more = f" and {len(ordered) - FILES_NAMED:,} more" if len(ordered) > FILES_NAMED else ""
-    return ", ".join(ordered[:FILES_NAMED]) + more
+    more = f" and {len(ordered) - MOST_NAMED_FILES:,} more" if len(ordered) > MOST_NAMED_FILES else ""
+    return ", ".join(ordered[:MOST_NAMED_FILES]) + more

@@ -15,7 +15,7 @@ from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Fac
 from splitbrain.experiments.results.store.folder import EVIDENCE
 
 VERSION = 6  # a file of another version is ignored
-_WITH_LESS_ON_LOSSES = (4, 5)  # except for these, which are as good for a run that lost nothing
+_WITH_LESS_ON_LOSSES = (4, 5)  # these versions differ only in their losses, so they are read if a run has none
 _COLUMN = np.dtype("<i8")
 
 
@@ -53,5 +53,5 @@ def unpacked(content: bytes) -> Evidence | None:
         )
     except (ValueError, zlib.error, msgspec.DecodeError):
         return None
-    is_as_good = stored.version in _WITH_LESS_ON_LOSSES and not stored.facts.losses
-    return Evidence(stored.facts, requests) if stored.version == VERSION or is_as_good else None
+    is_old_but_complete = stored.version in _WITH_LESS_ON_LOSSES and not stored.facts.losses
+    return Evidence(stored.facts, requests) if stored.version == VERSION or is_old_but_complete else None

@@ -1,4 +1,7 @@
-"""Gathers the evidence of a run from its recording: the requests with their causes, the outages and the losses."""
+"""Gathers the evidence of a run from its recording: the requests with their causes, the outages and the losses.
+
+The *table* in this file is the table of users, which metrics use too: each group's requests, and the faults.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 
@@ -72,7 +75,7 @@ def evidence_of(
         checks_losses=checks_losses(plan, recording),
         has_whole_table=_is_kept_whole(table) and not overwriting,
     )
-    evidence = _with_rare_facts(Evidence(facts, requests), plan, recording, metrics)
+    evidence = _with_optional_facts(Evidence(facts, requests), plan, recording, metrics)
     return Evidence(_with_outages_by_step(evidence.facts), evidence.requests)
 
 
@@ -101,7 +104,9 @@ def _may_have_other_causes(plan: Plan, recording: Recording) -> bool:
     return bool(recording.faults) or is_ever_impaired(plan, recording) or has_busy_server
 
 
-def _with_rare_facts(evidence: Evidence, plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Evidence:
+def _with_optional_facts(
+    evidence: Evidence, plan: Plan, recording: Recording, metrics: Mapping[str, float]
+) -> Evidence:
     """Adds what only some runs have: remnants, the replies and exits of real servers, and the machine's lag."""
     facts, requests = evidence
     if final_reads_differ(recording):
@@ -197,6 +202,7 @@ def _planned(fault: FaultRecord) -> Planned:
 
 
 def _with_replies_and_exits(facts: Facts, plan: Plan, recording: Recording) -> Facts:
+    """Adds what real servers replied and when they exited. A loss gets the 404 that may explain it."""
     from splitbrain.experiments.results.harms.evidence.exits import (  # lazy: only real servers have these
         exits_of,
         first_start_losses,
@@ -244,6 +250,7 @@ def _with_outages_by_step(facts: Facts) -> Facts:
 
 
 def _as_one_outage(outages: Sequence[Outage], step: str, row: int) -> Outage:
+    """Joins outages that have one cause and follow one step. They come in order of time."""
     return replace(
         outages[-1],  # only the last can last to the end of the run
         fault=step,

@@ -1,7 +1,9 @@
 """Measures how much the machine's lag can have changed a run's metrics. `store/lag.py` applies the result.
 
 `request_lag.py` has given each request its lag. A metric of those requests gets a factor, by which the lag has
-multiplied it at most. All other times, such as an outage or an election, share one margin.
+multiplied it at most. All other times, such as an outage or an election, share one *margin*, which the lag has
+added at most. For example, a median wait of 12 ms that is 8 ms without each request's lag has the factor 1.5. An
+availability of 90% that is 100% without the failures that lag explains has the factor 0.9.
 """
 
 from collections import defaultdict
@@ -72,7 +74,7 @@ def _requests_with(
 
 
 def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float]:
-    """By metric, the factors for some requests, of which one at least was answered."""
+    """By metric, the factors for some requests, of which one at least was answered. "Best" means without lag."""
     answers = requests.where(requests.answered > 0)
     waits_ns = np.repeat(answers.waits_ns, answers.sizes).clip(1)
     best_waits_ns = np.repeat(answers.waits_ns - answers.lag_ns, answers.sizes).clip(1)
@@ -90,7 +92,10 @@ def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float
 
 
 def _answered_time_ns(requests: RequestColumns, *, at_best: bool = False) -> float:
-    """How long the clients of a closed loop waited for requests that got an answer, which is their time up."""
+    """How long the clients of a closed loop waited for requests that got an answer, which is their uptime.
+
+    With `at_best`, the requests whose waits were mostly lag count as answered. It is at least 1, to be a divisor.
+    """
     is_answered = requests.answered > 0
     if at_best:
         is_answered |= requests.is_mostly_lag
@@ -101,9 +106,14 @@ def lag_margin_ns(requests: RequestColumns, stalls: Sequence[Span], elections: S
     """The most that lag can have added to an outage, a downtime or any other time.
 
     That is its longest delay, and all the time in which it kept users or the cluster from working.
+
+    Args:
+        stalls: the times in which a host hardly ran.
+        elections: the times without a leader that those stalls caused.
     """
     longest_ns = max([int(requests.lag_ns.max(initial=0)), *(stall.end_ns - stall.begin_ns for stall in stalls)])
-    unserved = requests.where(requests.is_mostly_lag & (requests.answered - requests.late < requests.sizes))
+    is_failed_or_late = requests.answered - requests.late < requests.sizes
+    unserved = requests.where(requests.is_mostly_lag & is_failed_or_late)
     waits = map(Span, unserved.due_ns.tolist(), unserved.ended_ns.tolist())
     return longest_ns + length_ns(union([*waits, *elections]))
 

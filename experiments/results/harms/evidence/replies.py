@@ -24,7 +24,11 @@ def first_replies(plan: Plan, recording: Recording) -> Iterator[FirstReply]:
 
 
 def nothing_found(replies: Iterable[FirstReply], users: Collection[UserGroup]) -> Reply | None:
-    """The first 404, if the reads of these users' workloads got no other answer. A wrong path looks like that."""
+    """The first 404, if the reads of these users' workloads got no other answer. A wrong path looks like that.
+
+    A reply does not say whether it is to a read. But only a read takes a 404 for an answer, meaning "no value", so the
+    reads are the functions that have a 404 without an error.
+    """
     workloads = {group.workload for group in users}
     answers = [first for first in replies if first.error is None and first.users.workload in workloads]
     read_functions = {answer.users.function for answer in answers if answer.reply.status == NOT_FOUND}

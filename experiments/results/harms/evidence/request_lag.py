@@ -1,6 +1,9 @@
 """How much of each request's wait the machine's lag can explain, from what the hosts of a run on Ray have reported.
 
 The record does not show which hosts a request needed, so it gets the lag of the host that had most during its wait.
+
+A host reports *samples*: intervals, each with the lag in it. A *stall* is a sample that is mostly lag, so that the
+host hardly ran. Unlike the stalls of `causes/`, it has nothing to do with disks or faults.
 """
 
 from collections import defaultdict
@@ -27,6 +30,7 @@ from splitbrain.experiments.results.store.lag import WAKE_UPS
 Samples = NDArray[np.int64]  # (samples, 3), in order: a begin, an end and the lag between them, in ns
 
 STALL_NS = 50_000_000  # a third of Raft's shortest election timeout; a shorter lag makes no timeout expire
+LEAST_FAILING_LAG_NS = STALL_NS // 2  # less lag than this explains no failure
 ELECTION_NS = 1_000_000_000  # enough for a few split votes
 
 
@@ -53,15 +57,18 @@ def with_lag(evidence: Evidence, plan: Plan, recording: Recording, metrics: Mapp
 def _lag_of_requests(
     evidence: Evidence, hosts: Sequence[Samples], *, stalls: Sequence[Span], elections: Sequence[Span]
 ) -> Column:
+    """The lag of each request. Each of the rules below overrides those before it."""
     facts, requests = evidence
     lag_ns = np.max([_lag_during(samples, requests) for samples in hosts], axis=0)
     # A failure needs a timeout, the request's own or one that a stall has made expire.
     has_failed = (requests.answered < requests.sizes) | (evidence.refusals() > 0)
-    lag_ns[has_failed & (lag_ns < STALL_NS // 2)] = 0
+    lag_ns[has_failed & (lag_ns < LEAST_FAILING_LAG_NS)] = 0
+    # All of a wait that lay in a stall counts as lag.
     lag_ns = np.maximum(lag_ns, _time_in(stalls, requests))
     # If a fault explains a request's wait, the lag is not blamed for it.
     is_of_fault = np.array([cause is not None and cause.kind != "saturated" for cause in facts.causes])
     lag_ns[is_of_fault[requests.causes]] = 0
+    # If a request met an election that a stall caused, its whole wait counts.
     return np.where(_time_in(elections, requests) > 0, requests.waits_ns, lag_ns)
 
 
@@ -82,16 +89,19 @@ def _lag_during(samples: Samples, requests: RequestColumns) -> Column:
     lag_ns = np.zeros(len(firsts), np.int64)
     for index in np.flatnonzero(firsts < stops).tolist():
         during = slice(firsts[index], stops[index])
-        shared_ns = ends_ns[during].clip(max=requests.ended_ns[index]) - begins_ns[during].clip(
-            min=requests.due_ns[index]
-        )
-        parts_ns = np.minimum(shared_ns, lags_ns[during])
+        overlap_begins_ns = begins_ns[during].clip(min=requests.due_ns[index])
+        overlap_ends_ns = ends_ns[during].clip(max=requests.ended_ns[index])
+        parts_ns = np.minimum(overlap_ends_ns - overlap_begins_ns, lags_ns[during])
+        # However long a request takes, it needs a host to wake up only so many times.
         lag_ns[index] = min(parts_ns.sum(), WAKE_UPS * parts_ns.max())
     return lag_ns
 
 
 def _stalls(samples: Samples) -> Iterator[Span]:
-    """The times in which a host hardly ran, each with as long again to catch up."""
+    """The samples that are at least half lag. Each is extended by its lag, which the host needs to catch up.
+
+    A sample from 0 to 100 ms with 60 ms of lag is a stall from 0 to 160 ms.
+    """
     _, _, lags_ns = samples.T
     for begin_ns, end_ns, lag_ns in samples[lags_ns >= STALL_NS].tolist():
         if 2 * lag_ns >= end_ns - begin_ns:

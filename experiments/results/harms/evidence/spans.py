@@ -6,6 +6,7 @@ from splitbrain.experiments.measure.recording.span import Span
 
 
 def length_ns(spans: Iterable[Span]) -> int:
+    """The sum of the spans' lengths. Time that several cover counts several times."""
     return sum(end_ns - begin_ns for begin_ns, end_ns in spans)
 
 

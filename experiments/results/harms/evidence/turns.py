@@ -5,6 +5,8 @@ A *batch* is the faults that began together.
 
 A row's *turn* lasts from one of its batches until the next step begins, so a step that repeats has several turns. If a
 row's faults are healed and an earlier fault is healed after them, that heal begins another turn of the earlier row.
+For example, with a partition from 2 s to 9 s and a crash from 4 s to 6 s, the partition's row has the turn from 2 s
+to 4 s, the crash's row that until 9 s, and the partition's row the rest.
 
 In real time, injections and heals take a while, and users may feel either from its start. So a turn begins when its
 injection or its heal begins, though a fault is in force until its heal has ended.
@@ -46,7 +48,7 @@ class RowTurns:
         self._step_keys = _step_keys(faults, planned)
         batches = _batches(faults, planned)
         self._batches_by_row = dict(enumerate(_grouped_into_rows(batches, self._step_keys), start=1))
-        self.numbers = list(self._batches_by_row)
+        self.numbers = list(self._batches_by_row)  # of the rows
 
         # For each row: when any of its faults was in force, and when any of its intermittent faults was.
         self._in_force: dict[int, list[Span]] = {}
@@ -58,7 +60,7 @@ class RowTurns:
             self._intermittent[row] = union(fault.span for fault in row_faults if fault.label in intermittent_labels)
 
         self._heal_took_ns = _heal_lengths_ns(faults, planned)
-        self.all = self._turns()
+        self.all = self._turns()  # in order of time
         self._turn_begins_ns = [turn.span.begin_ns for turn in self.all]
         self._changes_ns = self._all_changes_ns(faults, batches)
 
