@@ -1,5 +1,16 @@
 """Tests what each group of users got in each period, against the baseline. Start with user_tests.py.
 
+Terms
+    group    the users of one region, workload and function, such as the reads from eu-west-1
+    crowd    one or more groups of a workload, whose requests are counted together
+    measure  what is judged, such as the downtime or the latency p50
+    window   a time between begins or ends of faults; a period is one window, or several joined
+    cell     one measure of one crowd in one period; it has a value in each run
+    sample   a cell's value for each seed of the baseline and of one side
+    level    the unit in which changes of all measures are compared; a p50 from 100 to 150 ms is one level worse
+    loop     in a closed one, a client waits for each answer before it sends again; in an open one it does not
+    lag      the delay that a busy machine adds to a run in real time
+
 The table of users
     measures.py       what is judged, and the levels in which changes are compared
     periods.py        the times that all runs share

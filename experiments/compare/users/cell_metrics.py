@@ -8,9 +8,7 @@ from splitbrain.experiments.compare.comparison import MetricRow, Word
 from splitbrain.experiments.compare.metrics.medians import with_medians
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
-from splitbrain.experiments.compare.users.measures import (
-    FAILOVER,
-)
+from splitbrain.experiments.compare.users.measures import FAILOVER
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import metric_definition
@@ -24,7 +22,7 @@ def cell_rows(
     sized_rows = []
     for letter, side_changes in changes.items():
         for cell, change in side_changes.items():
-            if cell.measure is not FAILOVER:
+            if cell.measure is not FAILOVER:  # it is about the cluster, and not about users
                 row = _cell_row(cells, letter, cell, change, is_paired=paired[letter])
                 sized_rows.append((abs(change.levels), row))
     for _, row in sorted(sized_rows, key=itemgetter(0), reverse=True):
@@ -32,6 +30,7 @@ def cell_rows(
 
 
 def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_paired: bool) -> MetricRow:
+    """The row of one change. Its values are left empty at first, and `with_medians` fills them in."""
     a, b = _finite_spread(cells, cell, "a"), _finite_spread(cells, cell, letter)
     measure, (users,), period = cell
     metric = metric_definition(measure.metric)
@@ -72,7 +71,7 @@ def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_p
 
 
 def _finite_spread(cells: Cells, cell: Cell, letter: str) -> OverSeeds:
-    """A changed cell's values on one side, without the waits for ever."""
+    """A changed cell's values on one side, without the infinite latencies of unanswered requests."""
     spread = over_seeds(cells.finite_values(cell, cells.sides[letter]))
     assert spread  # a cell without a finite value is not tested
     return spread

@@ -38,7 +38,7 @@ class UserGroup(NamedTuple):
 
     region: str | None
     workload: str | None
-    function: str | None  # all functions don't include deliveries
+    function: str | None  # None stands for all requests, but not for deliveries
 
     @property
     def is_delivery(self) -> bool:
@@ -137,17 +137,17 @@ class RunValues:
 
     def waited_ms(self, cell: Cell) -> float:
         """How long a cell's requests waited, all together; never 0."""
-        total_ns = 1
+        total_ns = 1  # so that a caller can divide by it
         for group, span in product(self.groups(cell.crowd), self.spans(cell.period)):
-            due = self.table.requests[group].due_in(span)
-            total_ns += int((due.ended_ns - due.due_ns) @ due.sizes)
+            requests = self.table.requests[group].due_in(span)
+            total_ns += int((requests.ended_ns - requests.due_ns) @ requests.sizes)
         return total_ns / 1e6
 
     def _table_of(self, crowd: Crowd) -> Table:
         return self._delivery_table if crowd[0].is_delivery else self._request_table
 
     def _cluster_outage_ms(self, period: Period) -> float | None:
-        """The time from the first fault on in which the cluster could not work, for the commonest reason."""
+        """The time from the first fault on in which the cluster could not work, for the reason that took longest."""
         impact = self._run.summary.impact if self._run.summary else None
         if not impact or impact.disturbed_from_ms is None:
             return None
@@ -172,6 +172,7 @@ def _value_from_totals(measure: Measure, totals: WindowCell) -> float | None:
         return _share(totals.stale_reads, totals.answered)
     if measure is TAIL and totals.requests < TAIL_REQUESTS:
         return None
+    # The throughput and the percentiles have the names of their fields.
     value: float | None = getattr(totals, measure.name)
     return value
 

@@ -84,7 +84,7 @@ class Cells:
         return [run.value(cell) if run else None for run in self._in_period(cell, runs)]
 
     def finite_values(self, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
-        """The `values` with None for a wait for ever, which the share served accounts for."""
+        """The `values` with None for an infinite latency. The share served accounts for those unanswered requests."""
         return [None if value == inf else value for value in self.values(cell, runs)]
 
     def spread(self, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
@@ -95,7 +95,7 @@ class Cells:
         return self.with_lag_bound(over_seeds(self.values(cell, runs), are_bounds), cell, runs)
 
     def with_lag_bound(self, spread: OverSeeds | None, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
-        """Some values of a cell, as a bound if they are latencies that are mostly lag."""
+        """Some values of a cell, marked as only a bound if they are latencies that are mostly the machine's lag."""
         if spread is None or self._without_lag is None or cell.measure not in (*LATENCIES, MEAN):
             return spread
         best = self._without_lag.spread(cell, runs)
@@ -159,7 +159,11 @@ def _common_users(tables_by_side: Sequence[Sequence[Table]]) -> dict[Group, User
 
 
 def _source_of_outages(runs: Sequence[StoredRun]) -> object:
-    """Sides report outages alike if they record as much, and all show their leaders or run the same systems."""
+    """A key that is equal for sides whose outages of the cluster can be compared.
+
+    They must record the same things. And either all of them show their leaders, or they run the same systems.
+    """
     has_leaders = any(run.summary and "leaderless_ms" in run.summary.metrics for run in runs)
     systems = frozenset(part.system.name for run in runs for part in run.plan.parts)
-    return frozenset(run.plan.record for run in runs), has_leaders or systems
+    recorded = frozenset(run.plan.record for run in runs)
+    return (recorded, "shows leaders") if has_leaders else (recorded, systems)

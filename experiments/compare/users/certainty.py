@@ -1,12 +1,18 @@
 """Tests how certain the change of a cell is: sure, probable or only possible.
 
-Cells are tested in *families*: those of one measure in single windows, or in joined ones. Sizes are *levels*
-(`measures.py`). Runs are *controlled* if equal sides would have given equal values.
+Cells are tested in *families*: those of one measure in single windows, or in joined ones. Sizes are in *levels*
+(`measures.py`). Runs are *controlled* if equal sides would have given equal values. The *gap* is how far every seed
+moved: with levels of 1 and 2 on one side, and 5 and 7 on the other, it is 3.
 
-A change is sure if noise would hardly make it. That chance is the one of two modes in the cell itself (`two_modes_p`),
-plus the smaller of two estimates for its family: that of `noise.py`, which finds large changes, and that of a t test
-with Bonferroni's correction, which finds precise ones. With few seeds the first term alone is too large. The change is
-then probable if the runs are controlled, or if the sides are further apart than the seeds of each.
+1. Two kinds of change have rules of their own: an outage at the end, and stale reads on only one side.
+2. Any other must be large enough to matter (`least_changes.py`).
+3. It is sure if the chance that noise made it is at most ALPHA. That chance is the sum of two:
+   - that the cell has two modes, and the sides fell into one each (`two_modes_p`);
+   - the smaller of two estimates for its family: that of `noise.py`, which finds large changes, and that of a t test
+     with Bonferroni's correction, which finds precise ones.
+4. With fewer than five seeds, the first of these alone is above ALPHA. `_lesser_certainty` then decides between
+   probable, possible and no change.
+5. A probable change is sure after all if it harms every run of one side, and no run of the other.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -40,8 +46,9 @@ from splitbrain.experiments.compare.users.samples import Sample
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.define.plan.programs import is_real_time
 
-ALPHA = 0.003  # of each family; five seeds reach 0.002
-PROBABLE_P = 0.01  # of a whole run's value, uncorrected
+ALPHA = 0.003  # the chance of a false alarm in each family; five seeds can reach 0.002
+PROBABLE_P = 0.01  # the highest p-value, without a correction, at which a change in the whole run is probable
+PRECISE_FACTOR = 2  # a change that rests on that p-value must be this many times the least one that matters
 
 
 class TestedChange(NamedTuple):
@@ -98,6 +105,7 @@ class CellTests:
                 yield change
 
     def _test_against_noise(self, sample: Sample, noise: Noise, test_count: int) -> TestedChange | None:
+        """Steps 3 to 5 above. `test_count` is the number of tests in the sample's family."""
         t_test_p = estimate(sample.levels, method="differences").p
         if t_test_p is None:  # too few seeds
             t_test_p = 1.0
@@ -122,9 +130,11 @@ class CellTests:
     ) -> Certainty | None:
         """Whether a change that is not sure is probable or possible; None if it counts as no change.
 
+        The first rule that applies decides.
+
         Args:
-            lacks_only_seeds: only the number of seeds keeps it from being sure.
-            is_precise: its t test passes without a correction.
+            lacks_only_seeds: it would be sure, but for the chance of two modes, which only more seeds can lower.
+            is_precise: its t test reaches PROBABLE_P.
         """
         if min(sample.levels.counts) < min(self._seeds, FEWEST + 1):  # too many seeds have no value
             return None
@@ -135,16 +145,17 @@ class CellTests:
             return at_most_possible
         if self._stands_apart(sample, noise, is_precise=is_precise):
             return Certainty.PROBABLE
-        if not self._is_controlled:
+        if not self._is_controlled:  # even equal sides differ, so only a huge change is more than possible
             is_huge = sample.covers_all_time and size >= HUGE
             return Certainty.PROBABLE if lacks_only_seeds and is_huge else at_most_possible
         if self._has_noisy_windows and (not sample.covers_all_time or measure is TAIL):
             return at_most_possible
         if lacks_only_seeds:
             return Certainty.PROBABLE
-        if not sample.covers_all_time:
+        if not sample.covers_all_time:  # the tests below have no correction, and windows are many
             return None
-        least = measure.least if measure is MEAN else 2 * measure.least  # that of the mean needs no further margin
+        # The least change of the mean is a quarter, which is large enough by itself.
+        least = measure.least if measure is MEAN else PRECISE_FACTOR * measure.least
         if is_precise and size >= least:
             return Certainty.PROBABLE
         return self._sign_test(sample)
@@ -153,7 +164,7 @@ class CellTests:
         """The certainty of a change by the seeds that moved far, if all of them moved one way.
 
         Changes of very different sizes don't weaken this test. It confirms no measure that includes others, since a
-        gain in some seeds must not outweigh a loss in all.
+        gain in some seeds must not outweigh a loss in all. Seven seeds are enough for one pair: 0.5 ** 7 is below 0.01.
         """
         moves = [b - a for a, b in zip(sample.levels.a, sample.levels.b, strict=True) if abs(b - a) >= NOTABLE]
         if any(move * sample.change < 0 for move in moves):
@@ -172,7 +183,7 @@ class CellTests:
             return False
         if self._needs_large_gap:
             return gap >= LARGE
-        return gap >= NOTABLE or (is_precise and gap >= 2 * sample.measure.least)
+        return gap >= NOTABLE or (is_precise and gap >= PRECISE_FACTOR * sample.measure.least)
 
     def _harms_only_one_side(self, sample: Sample) -> bool:
         """Whether the same seeds harm many requests in every run of one side, and none on the other."""

@@ -1,6 +1,8 @@
 """Joins groups of users who fare alike into *crowds*, each of which gets one row, and names those.
 
-Distances between values are in levels (`measures.py`).
+A *group* is the users of one region, workload and function. Two groups fare alike if they changed in the same way, and
+their values are near on every side. Distances are in *levels* (`measures.py`): a p50 of 150 ms is one level from
+100 ms. So regions with 100, 140 and 160 ms get two rows: one for the first two, and one for the third.
 """
 
 from collections.abc import Callable, Sequence
@@ -8,34 +10,45 @@ from itertools import chain
 from math import inf
 
 from splitbrain.experiments.compare.users.cell_values import Crowd, UserGroup
-from splitbrain.experiments.compare.users.measures import (
-    BY_FUNCTION,
-    Measure,
-)
-from splitbrain.experiments.compare.users.user_changes import UserRow
+from splitbrain.experiments.compare.users.measures import BY_FUNCTION, Measure
+from splitbrain.experiments.compare.users.user_changes import ChangeKind, UserRow
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.harms.cells.user_names import requests_text
 
 MOST_ROWS = 6  # of a section, unless their changes or values are too far apart
-TOLERANCES = (1.0, 2.0, 4.0)  # levels between the regions of one row; each is tried while there are too many rows
-FUNCTION_TOLERANCE = 0.5  # levels between the latencies, or the stale reads, of the functions of one row
+# The regions of a row are less than so many levels apart. The next value is tried while there are too many rows.
+REGION_TOLERANCES = (1.0, 2.0, 4.0)
+# The functions of a region differ in their latencies and stale reads (the measures `BY_FUNCTION`). In these, they share
+# a row only if they are less than so many levels apart.
+FUNCTION_TOLERANCE = 0.5
+# In all other measures they tend to fail together, so they may be this many times as far apart as regions.
+FUNCTION_TOLERANCE_FACTOR = 2
 
 
 def alike_crowds(groups: Sequence[UserGroup], measure: Measure, row_of: Callable[[Crowd], UserRow]) -> list[Crowd]:
-    """Join the alike functions of each region, and then the alike regions that have the same functions."""
+    """Join the alike functions of each region, and then the alike regions that have the same functions.
+
+    Args:
+        row_of: gives a crowd's values and changes on all sides.
+    """
 
     def distance(first: Crowd, second: Crowd) -> float:
         return _distance(measure, row_of(first), row_of(second))
 
     single_groups: list[Crowd] = [(users,) for users in groups]
-    for tolerance in TOLERANCES:
-        # The functions of a region fail together, and differ in their waits.
-        in_region = FUNCTION_TOLERANCE if measure in BY_FUNCTION else 2 * tolerance
-        regions = _joined(single_groups, key=_origin, distance=distance, tolerance=in_region)
-        crowds = _joined(regions, key=_activities, distance=distance, tolerance=tolerance)
+    for region_tolerance in REGION_TOLERANCES:
+        function_tolerance = _function_tolerance(measure, region_tolerance)
+        in_regions = _joined(single_groups, key=_origin, distance=distance, tolerance=function_tolerance)
+        crowds = _joined(in_regions, key=_activities, distance=distance, tolerance=region_tolerance)
         if len(crowds) <= MOST_ROWS:
             break
     return crowds
+
+
+def _function_tolerance(measure: Measure, region_tolerance: float) -> float:
+    if measure in BY_FUNCTION:
+        return FUNCTION_TOLERANCE
+    return FUNCTION_TOLERANCE_FACTOR * region_tolerance
 
 
 def _joined(
@@ -58,21 +71,23 @@ def _joined(
 
 
 def _origin(crowd: Crowd) -> tuple[str | None, str | None, bool]:
+    """A key that is equal for the functions of one workload in one region. Deliveries never join requests."""
     first = crowd[0]
     return first.region, first.workload, first.is_delivery
 
 
 def _activities(crowd: Crowd) -> set[tuple[str | None, str | None]]:
+    """A key that is equal for crowds that do the same in different regions."""
     return {users.activity for users in crowd}
 
 
-def _kinds(row: UserRow) -> list[tuple[str, bool] | None]:
+def _change_on_each_side(row: UserRow) -> list[ChangeKind | None]:
     return [change.kind if change else None for change in row.changes]
 
 
 def _distance(measure: Measure, first: UserRow, second: UserRow) -> float:
     """The most levels between two rows on any side; infinite if their changes differ, or only one has a value."""
-    if _kinds(first) != _kinds(second):
+    if _change_on_each_side(first) != _change_on_each_side(second):
         return inf
     distances = []
     for spread, other in zip(first.spreads, second.spreads, strict=True):

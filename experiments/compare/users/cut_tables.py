@@ -2,6 +2,9 @@
 
 *Partners* are two runs, one of each side, that are compared with each other. An *edge* is the begin or the end of a
 fault.
+
+If one side crashes from 2 to 6 s and the other from 3 to 9 s, the first table is delayed by 1 s. The faults then agree
+from 3 to 7 s. Both tables end at 6 s, which leaves their last requests a second for their answers.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -56,6 +59,8 @@ def _agree_for_ns(a: Sequence[int], b: Sequence[int]) -> int | None:
 
 
 def _delayed(table: Table, by_ns: int) -> Table:
+    """The table with all its times later by so much."""
+
     def later(span: Span) -> Span:
         return Span(span.begin_ns + by_ns, span.end_ns + by_ns)
 
@@ -72,8 +77,8 @@ def _cut(table: Table, equal: Span) -> Table:
 
     It ends a little sooner, so that its last requests have time for their answers.
     """
-    margin_ns = min(LATE_MARGIN_NS, (equal.end_ns - equal.begin_ns) // 2)
-    end_ns = min(table.span.end_ns, equal.end_ns - margin_ns)
+    time_to_answer_ns = min(LATE_MARGIN_NS, (equal.end_ns - equal.begin_ns) // 2)
+    end_ns = min(table.span.end_ns, equal.end_ns - time_to_answer_ns)
     if end_ns <= table.span.begin_ns:  # the faults diverged in the warm-up
         return table
     requests = {}

@@ -31,7 +31,11 @@ def has_equal_faults(matched: Matched) -> bool:
 
 
 def spared_steps(runs: Sequence[StoredRun], others: Sequence[StoredRun]) -> list[StepRecord]:
-    """The untested steps of some runs, for each fault of which they miss more injections per run than the others."""
+    """The steps that some runs were *spared*: they left them untested, and more often than the others did.
+
+    A step is untested if its fault was not injected, or in vain. Missing injections count by fault and per run: 2 in
+    2 runs are more than 3 in 4 runs.
+    """
     missing, missing_in_others = _missing_injections(runs), _missing_injections(others)
     spared = []
     for step in _untested(runs):
@@ -64,9 +68,10 @@ def has_unequal_times(matched: Matched) -> bool:
 
 
 def without_whole_runs(part: Comparison, letters: Collection[str]) -> Comparison:
-    """Take the vote from these sides' metrics and expectations, which can't be cut to the shorter fault.
+    """The part in which the metrics and expectations of the sides with these letters don't enter the verdict.
 
-    Checks keep theirs, and so do anomalies that only one side has.
+    They describe whole runs, and can't be cut to the shorter fault. Checks still count, and so do anomalies that only
+    one side has.
     """
     metrics = []
     for row in part.metrics:
@@ -124,9 +129,9 @@ def _comparable_steps(plan: Plan, partner: Plan) -> list[_BareStep]:
     bare_steps = []
     for step in every_step(plan.chaos):
         settings = {name: value for name, value in _settings(step).items() if name not in ignored}
-        most = min(step.max_affected, servers) if step.max_affected else step.max_affected
+        max_affected = min(step.max_affected, servers) if step.max_affected else step.max_affected
         bare = replace(
-            step, settings=settings, max_affected=most, label="", key="", sequence=(), together=(), one_of=()
+            step, settings=settings, max_affected=max_affected, label="", key="", sequence=(), together=(), one_of=()
         )
         bare_steps.append(_BareStep(bare, (len(step.sequence), len(step.together), len(step.one_of))))
     return bare_steps

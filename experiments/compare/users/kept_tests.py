@@ -22,7 +22,8 @@ from splitbrain.experiments.compare.users.user_changes import Section, Undecided
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.derived import remembered_of_runs
 
-_Section: TypeAlias = tuple[str, str, str, float, bool, bool, tuple[UserRow, ...], str]  # with the name of its measure
+# The fields of a `Section` in their order, with the name of its measure in place of the measure.
+_Section: TypeAlias = tuple[str, str, str, float, bool, bool, tuple[UserRow, ...], str]
 _MEASURES = {measure.name: measure for measure in MEASURES}
 
 
@@ -76,7 +77,9 @@ def remembered_tests(
     options: object,
     compute: Callable[[], Tests],
 ) -> Tests:
-    """The result of `compute`, which must depend only on the other arguments.
+    """The result of `compute`, from the cache if it is there. It must depend only on the other arguments.
+
+    These make up the key in the cache, in which a run is named by its position among all runs.
 
     Args:
         pairings: each has, by point and letter, the runs that are tested against each other.
@@ -91,7 +94,8 @@ def remembered_tests(
     for index, points in enumerate(pairings):
         for point, matched in points.items():
             for letter, pair in matched.items():
-                pairs.append((index, point, letter, positions_of(pair.a), positions_of(pair.b), *pair[2:]))
+                a, b, *other_fields = pair
+                pairs.append((index, point, letter, positions_of(a), positions_of(b), *other_fields))
     titled = [(side.letter, side.title, positions_of(side_runs)) for side, side_runs in sides]
     inputs = ("tests", titled, pairs, options)
     return remembered_of_runs(runs, inputs, Tests, compute, is_lasting=lambda tests: not tests.unread)

@@ -1,4 +1,8 @@
-"""Holds all sides to one limit for a late answer, so that a side that is always slow gains nothing by it."""
+"""Holds all sides to one limit for a late answer, so that a side that is always slow gains nothing by it.
+
+An answer is late if it takes longer than its group's usual wait plus a *margin*: the workload's `late_margin`, by
+default 1 s. If one side usually takes 5 ms and the other 800 ms, the limit for both is 1,005 ms.
+"""
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
@@ -13,7 +17,7 @@ from splitbrain.experiments.results.store import StoredRun
 
 
 def with_shared_limits(sides: Collection[Sequence[StoredRun]], tables: Mapping[str, Table]) -> dict[str, Table]:
-    """The tables, by run id, in which an answer is late if it would be on any side. Their order does not matter."""
+    """The tables, by run id, in which an answer is late if it would be on any side."""
     limits_ns: dict[Group, float] = {}
     for runs in sides:
         for group, limit_ns in _limits_ns(runs, tables).items():

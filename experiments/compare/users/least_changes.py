@@ -19,54 +19,65 @@ from splitbrain.experiments.compare.users.measures import (
 from splitbrain.experiments.compare.users.samples import Sample
 
 LEAST_IN_WINDOW = 0.5  # levels, in a single window; see `Measure.least` for longer periods
-LEAST_WAIT_MS = 2  # in a single window, unless the wait nearly doubles
+LEAST_WAIT_MS = 2  # the change of a percentile in a single window, unless it nearly doubles
 NEARLY_DOUBLE = 0.8  # such a rise, as a share of the shorter wait
 LEAST_DOWNTIME_MS = 100
 LEAST_FAILOVER_MS = 300
 SPLIT_VOTES = 3  # the factor by which chance may lengthen one election of many
 LEAST_ERRORS = 3  # the standard errors by which a share must change
-LEAST_REQUESTS = 5  # a change must concern this many, in all runs of a side together
-ENOUGH_REQUESTS = 30  # for a median that moved by one level
+# The numbers of requests are those in all runs of a side together.
+LEAST_REQUESTS = 5  # a change must concern this many
+ENOUGH_REQUESTS = 30  # for a change of up to one level; one of two levels needs half as many
 ENOUGH_FOR_TAIL = 300  # the same for a p99
 
 
 def matters(sample: Sample, cells: Cells, matched: Matched, *, has_noisy_windows: bool) -> bool:
-    """Whether a sample's change is worth a test. `has_noisy_windows`: even equal designs differ in short windows."""
+    """Whether a sample's change is worth a test. It needs a least size in levels, and then has a rule for its measure.
+
+    Args:
+        has_noisy_windows: even equal designs differ in short windows.
+    """
     cell, measure = sample.cell, sample.measure
-    levels = abs(sample.change)
-    is_single_window = not cell.period.is_joined and not sample.covers_all_time
-    if levels < (LEAST_IN_WINDOW if is_single_window else measure.least):
+    if abs(sample.change) < (LEAST_IN_WINDOW if _is_single_window(sample) else measure.least):
         return False
 
     low, high = sorted((fmean(sample.values.a), fmean(sample.values.b)))
-    difference = high - low
     fewer_requests, more_requests = sorted(cells.request_count(cell, runs) for runs in (matched.a, matched.b))
     is_closed_loop = cells.is_closed_loop(cell.crowd[0])
 
     if measure is FAILOVER:
         may_be_split_votes = has_noisy_windows and high < SPLIT_VOTES * low
-        return difference >= LEAST_FAILOVER_MS and not may_be_split_votes
-
+        return high - low >= LEAST_FAILOVER_MS and not may_be_split_votes
     if measure is MEAN:
         a, b = cells.undisturbed(cell, matched.a), cells.undisturbed(cell, matched.b)
         faster, slower = (a, b) if sample.change > 0 else (b, a)
         return fewer_requests >= ENOUGH_REQUESTS and not is_due_to_more_answers(faster, slower)
-
     if measure is DOWNTIME:
-        concerned_requests = more_requests * difference / 1_000 / cell.period.seconds
-        return difference >= LEAST_DOWNTIME_MS and (is_closed_loop or concerned_requests >= LEAST_REQUESTS)
-
+        concerned_requests = more_requests * (high - low) / 1_000 / cell.period.seconds
+        return high - low >= LEAST_DOWNTIME_MS and (is_closed_loop or concerned_requests >= LEAST_REQUESTS)
     if measure is SERVED and is_closed_loop:  # a share of the time, and not of the requests
         return True
-
     if measure in (SERVED, *OUTCOMES, STALE):
-        binomial_error = sqrt(abs(low * (1 - low) + high * (1 - high)) / max(1, fewer_requests))
-        return fewer_requests * difference >= LEAST_REQUESTS and difference >= LEAST_ERRORS * binomial_error
+        return _shares_differ(low, high, fewer_requests)
+    if measure in LATENCIES:
+        is_tiny = _is_single_window(sample) and high - low < min(LEAST_WAIT_MS, NEARLY_DOUBLE * low)
+        return not is_tiny and _has_enough_requests(sample, fewer_requests)
+    # This is the throughput, where few requests on one side are the very change.
+    return _has_enough_requests(sample, more_requests)
 
-    # What is left are the percentiles and the throughput.
-    is_percentile = measure in LATENCIES
-    if is_percentile and is_single_window and difference < min(LEAST_WAIT_MS, NEARLY_DOUBLE * low):
-        return False
-    requests = fewer_requests if is_percentile else more_requests
-    enough = ENOUGH_FOR_TAIL if measure is TAIL else ENOUGH_REQUESTS
-    return requests >= LEAST_REQUESTS and requests * max(1, levels) >= enough
+
+def _is_single_window(sample: Sample) -> bool:
+    return not sample.cell.period.is_joined and not sample.covers_all_time
+
+
+def _shares_differ(low: float, high: float, requests: int) -> bool:
+    """Whether two shares of so many requests are further apart than chance explains. 40% and 60% need 108 requests."""
+    difference = high - low
+    binomial_error = sqrt(abs(low * (1 - low) + high * (1 - high)) / max(1, requests))
+    return requests * difference >= LEAST_REQUESTS and difference >= LEAST_ERRORS * binomial_error
+
+
+def _has_enough_requests(sample: Sample, requests: int) -> bool:
+    """The larger a change is, the fewer requests it needs: a p50 that moved by three levels needs 10."""
+    enough = ENOUGH_FOR_TAIL if sample.measure is TAIL else ENOUGH_REQUESTS
+    return requests >= LEAST_REQUESTS and requests * max(1, abs(sample.change)) >= enough

@@ -1,7 +1,11 @@
 """Counts a change between two sides only if it is there both as measured and without the machine's lag.
 
-Any other is unknown. Checks and anomalies always count. So do stale reads on one side alone, which have their own
-allowance for lag in `one_sided.py`.
+*Lag* is the delay that a busy machine adds to a run in real time. A run's *best* value is what it could have been
+without that. A change that lag explains becomes *unknown*: it is neither a gain nor a loss. One rule, `is_due_to_lag`,
+decides that for the cells of users (`CellLag`) and for metrics (`without_lag_changes`).
+
+Checks and anomalies always count. So do stale reads on one side alone, which have their own allowance for lag in
+`one_sided.py`.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -47,7 +51,7 @@ from splitbrain.experiments.results.store.lag import (
 )
 
 MAY_BE_LAG = "may be due to the machine's lag"
-LEAST_KEPT = 0.25  # of a measured difference; two values near 0 can have any ratio
+LEAST_KEPT = 0.25  # the share of a difference that must remain beside its ratio; values near 0 can have any ratio
 EQUAL_LAG_FACTOR = 2  # the factor within which the handlers of two sides count as equally late
 
 
@@ -80,10 +84,12 @@ def _mean(values: Counts) -> float | None:
 
 
 def is_due_to_lag(measured: Means, best: Means, *, has_equal_lag: bool) -> bool:
-    """Whether the values without lag fail to show half of a measured change, as a difference or as a ratio.
+    """Whether lag explains a measured change. Take a latency that was measured as 100 ms against 20 ms.
 
-    The ratio counts only with `has_equal_lag`. The lag's estimate is an upper bound that grows with a wait, so it
-    takes more from the slower side.
+    The change counts if lag makes less than half (EXPLAINS) of the difference: the best value is above 60 ms.
+
+    The lag's estimate is an upper bound that grows with a wait, so it takes more from the slower side. Therefore a
+    change between sides with equal lag also counts if it `_keeps_ratio`, as with best values of 50 ms and 10 ms.
     """
     worse, better = measured
     if worse is None or better is None or worse == better:
@@ -95,13 +101,18 @@ def is_due_to_lag(measured: Means, best: Means, *, has_equal_lag: bool) -> bool:
         return False
     if not has_equal_lag or best.better is None or min(worse, better, best.worse) <= 0:
         return True
-    best_worse, best_better = best.worse, best.better
-    if worse < better:  # a rate, whose inverse is a wait
-        best_worse, best_better = 1 / best_worse, 1 / (best_better or worse)
-        worse, better = 1 / worse, 1 / better
+    if worse > better:
+        return not _keeps_ratio(worse, better, best_worse=best.worse, best_better=best.better)
+    # The worse value is the lower one, so this is a rate. Its inverse is a wait.
+    best_rate = best.better or worse  # 0 has no inverse
+    return not _keeps_ratio(1 / worse, 1 / better, best_worse=1 / best.worse, best_better=1 / best_rate)
+
+
+def _keeps_ratio(worse: float, better: float, *, best_worse: float, best_better: float) -> bool:
+    """Whether two waits keep, without lag, half of their ratio on a log scale and LEAST_KEPT of their difference."""
     keeps_difference = best_worse - best_better >= LEAST_KEPT * (worse - better)
-    keeps_ratio = best_worse >= best_better * (worse / better) ** (1 - EXPLAINS)
-    return not (keeps_difference and keeps_ratio)
+    least_ratio: float = (worse / better) ** (1 - EXPLAINS)
+    return keeps_difference and best_worse >= best_better * least_ratio
 
 
 class CellLag:
@@ -136,7 +147,7 @@ class CellLag:
         lag = lag_of(run.summary)
         if lag.hides_answers or (lag.is_large and cell.measure in (STALE, FAILOVER)):
             return None
-        if cell.measure is THROUGHPUT:  # by Little's law
+        if cell.measure is THROUGHPUT:  # by Little's law, it grows by the factor by which the waits shrink
             return value * self._cells.waited_ms(cell, run) / self._best.waited_ms(cell, run)
         return value
 
@@ -165,10 +176,10 @@ def unknown_changes(
 
 def _may_be_far_better(measure: Measure, runs: Sequence[StoredRun], *, than: Sequence[StoredRun]) -> bool:
     """Whether the value of some runs is only a bound, which leaves room for a large change against other runs."""
-    own, other = lag_range(measure.metric, _summaries(runs)), lag_range(measure.metric, _summaries(than))
-    if own is None or other is None or not own.bound:
+    bounded, other = lag_range(measure.metric, _summaries(runs)), lag_range(measure.metric, _summaries(than))
+    if bounded is None or other is None or not bounded.bound:
         return False
-    return measure.level(other.measured) - measure.level(own.best) >= LARGE
+    return measure.level(other.measured) - measure.level(bounded.best) >= LARGE
 
 
 def without_lag_changes(part: Comparison, matched: Mapping[str, Matched]) -> Comparison:
@@ -219,6 +230,7 @@ def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
 
 
 def _is_expectation_due_to_lag(row: JudgedRow, matched: Matched) -> bool:
+    """Whether an expectation changed, and lag explains each of its failures on the worse side."""
     if row.kind != "expect" or row.word not in CHANGES:
         return False
     (sides,) = _worse_and_better(row.word, matched)

@@ -10,7 +10,9 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import Group, Requests, merged
 from splitbrain.experiments.measure.users.table import Table
 
-DEVIATIONS = 3  # one side's late answers match the other's failures only on average, as two Poisson counts do
+# One side's late answers match the other's failures only on average, as two Poisson counts do. So their number may be
+# higher by this many standard deviations.
+DEVIATIONS = 3
 
 
 def undisturbed_requests(table: Table, groups: Sequence[Group], spans: Sequence[Span]) -> Requests:
@@ -18,9 +20,9 @@ def undisturbed_requests(table: Table, groups: Sequence[Group], spans: Sequence[
     parts = []
     for span in spans:
         for group in groups:
-            due = table.requests[group].due_in(span)
+            requests = table.requests[group].due_in(span)
             is_last = span.end_ns >= table.span.end_ns
-            parts.append(due if is_last else due.where(due.ended_ns <= span.end_ns))
+            parts.append(requests if is_last else requests.where(requests.ended_ns <= span.end_ns))
     return merged(parts)
 
 
@@ -35,7 +37,10 @@ def mean_ms(requests: Requests, *, without_slowest: int = 0) -> float | None:
 
 
 def is_due_to_more_answers(faster: Requests, slower: Requests) -> bool:
-    """Whether a side has the higher mean only because it answers, though late, what the other fails to."""
+    """Whether a side has the higher mean only because it answers, though late, what the other fails to.
+
+    If it has 16 more answers, its slowest 16 + 3 * 4 are left out. The mean of the rest must show no rise that matters.
+    """
     further_answers = round((_share_answered(slower) - _share_answered(faster)) * int(slower.sizes.sum()))
     if further_answers <= 0:
         return False

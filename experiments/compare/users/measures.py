@@ -1,7 +1,14 @@
 """What is judged in a cell of the table of users.
 
-Changes of different measures are compared as levels. One level is a large change: ten points of a share, half as much
-again of a median or a throughput, thrice a p99, or downtime from 0 to 0.25 s, to 1 s, to 2.25 s, to 4 s.
+To compare changes of different measures, each has a function that turns a value into a *level*; higher is worse. A
+change of one level is large. These are all one level worse:
+
+    share served   from 100% to 90%
+    latency p50    from 100 to 150 ms
+    latency p99    from 100 to 300 ms
+    throughput     from 150/s to 100/s
+    stale reads    from 0 to 2%
+    downtime       from 0 to 0.25 s, from there to 1 s, and from there to 2.25 s
 """
 
 from collections.abc import Callable
@@ -10,15 +17,15 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.metric_titles import short_value
 
-NOTABLE, LARGE, HUGE = 0.5, 1.0, 5.0  # levels
-LEAST_RISE_OF_MEAN = 1.25  # the smallest factor that matters
+NOTABLE, LARGE, HUGE = 0.5, 1.0, 5.0  # sizes of a change, in levels
+LEAST_RISE_OF_MEAN = 1.25  # the smallest factor by which a mean latency must grow to matter
 
 
 class Measure(NamedTuple):
-    """A value of a cell."""
+    """A kind of value that a cell can have."""
 
     name: str
-    metric: str  # the most similar one, whose unit it has
+    metric: str  # the most similar metric, whose unit it has
     title: str
     level: Callable[[float], float]  # the higher, the worse
     least: float  # the smallest change that matters in joined windows, in levels
@@ -50,7 +57,9 @@ MEAN = Measure("wait_mean_ms", "latency_mean_ms", "mean latency", TAIL.level, lo
 MEASURES = (DOWNTIME, SERVED, ANSWERED, REFUSED, FAILED, FINAL_OUTAGE, FAILOVER, THROUGHPUT, MEDIAN, STALE, TAIL, MEAN)
 OUTCOMES = (ANSWERED, REFUSED, FAILED)
 LATENCIES = (MEDIAN, TAIL)
-BY_FUNCTION = (MEDIAN, STALE, TAIL, MEAN)  # a value of reads and writes together would move with their mix
+# The measures that are judged for each function apart. A value of reads and writes together would move with their mix.
+BY_FUNCTION = (MEDIAN, STALE, TAIL, MEAN)
+# For some measures, a wider one that includes them.
 # The throughput of a closed loop counts every request's wait, and the share answered counts every failure.
 INCLUDED_IN = {MEDIAN: THROUGHPUT, TAIL: THROUGHPUT, MEAN: THROUGHPUT, FAILED: ANSWERED}
 

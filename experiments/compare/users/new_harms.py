@@ -70,7 +70,7 @@ def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding |
 
 
 def _shares(slot: Slot, runs: Sequence[StoredRun]) -> list[float]:
-    """The share of each run's requests that are in harms of one kind."""
+    """For each run, the share of its requests that failed, were refused or were stale, as `slot` says."""
     shares = []
     for run in runs:
         summary = run.summary
@@ -83,6 +83,8 @@ def _shares(slot: Slot, runs: Sequence[StoredRun]) -> list[float]:
 
 def _is_probable(shares: Sequence[float], matched: Matched, *, is_baseline: bool) -> bool:
     """Whether another design has a harm in so many seeds that chance would hardly put them all on one side.
+
+    With five seeds on each side, a harm in all five of one has the chance 1/252, which is below PROBABLE_P.
 
     Source: Fisher's exact test.
     """

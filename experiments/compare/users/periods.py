@@ -14,7 +14,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan, Window, windows_of
 
-SAME_TIME_NS = 250_000_000  # in real time, a step is never quite on time
+SAME_TIME_NS = 250_000_000  # times this close count as equal, since in real time a step is never quite on time
 SHORTEST_NS = 50_000_000  # two begins or ends of faults that are closer count as one
 STEADY = "phase=steady"  # the phase of a period that includes the time before the faults
 _CALM = ("before", "after")
@@ -28,7 +28,7 @@ class Period:
     title: str  # `during crash (2 to 6 s)`; empty for the whole run
     stages: tuple[str, ...]
     spans: Sequence[tuple[Span, ...]]  # for each run
-    fault: str = ""  # the label of the first that a window is in or after
+    fault: str = ""  # the label of the first fault that a window is in or after; empty if there is none
     is_joined: bool = False
 
     @property
@@ -70,10 +70,11 @@ class _WindowKey(NamedTuple):
 
 
 def periods_of(sides: Sequence[Sequence[Table]]) -> list[Period]:
-    """The time that all runs measured, then the joined windows of each kind, then those that most runs have."""
+    """All periods: first the whole run, as far as all runs measured it; then the joined ones; then single windows."""
     tables = [table for side in sides for table in side]
     shared = Span(max(table.span.begin_ns for table in tables), min(table.span.end_ns for table in tables))
     spans = [shared if shared.begin_ns < shared.end_ns else table.span for table in tables]
+    # With shared faults, all runs are cut at the same times. Without, each is cut at its own, and titles match windows.
     shared_faults = _shared_faults(sides)
     windows_by_run = []
     for span, run_faults in zip(spans, _faults_of_each_run(sides), strict=True):
@@ -104,7 +105,7 @@ def _spans_in(stages: Sequence[str], windows: Sequence[Window]) -> tuple[Span, .
 
 
 def _shared_faults(sides: Sequence[Sequence[Table]]) -> list[FaultSpan]:
-    """The faults of all sides; none if their times depend on the seed, or the sides begin the same steps apart."""
+    """The faults of all sides; none if their times depend on the seed, or the same steps begin at different times."""
     schedules = []
     for tables in sides:
         schedule = _schedule_of_side(tables)

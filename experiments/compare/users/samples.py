@@ -70,7 +70,11 @@ def _periods(cells: Cells, measure: Measure) -> Sequence[Period]:
 
 
 def _crowds(cells: Cells, measure: Measure) -> list[Crowd]:
-    """Each group; all regions of each function; and for some measures all functions, of each region and of all."""
+    """Each group by itself, and the wider crowds that it belongs to.
+
+    The reads from eu also belong to the reads from everywhere. Unless the measure is judged for each function apart,
+    they belong to all requests from eu too, and to all requests.
+    """
     members: dict[UserGroup, list[UserGroup]] = {}
     for users in cells.smallest_groups(measure):
         functions = [users.function]

@@ -59,6 +59,8 @@ def sections_of(cells: Cells, changes: Changes, matched: Mapping[str, Matched]) 
 def _rows(
     cells: Cells, measure: Measure, period: Period, *, changes: Changes, matched: Mapping[str, Matched]
 ) -> tuple[UserRow, ...]:
+    """The rows of one section. Titles and shares come last, since they depend on which groups were joined."""
+
     @cache
     def untitled_row(crowd: Crowd) -> UserRow:
         cell = Cell(measure, crowd, period)
@@ -110,6 +112,7 @@ def _quoted_values(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> list[
 
 
 def _minority(cells: Cells, cell: Cell, pair: Matched) -> Minority | None:
+    """The seeds that a cell's change rests on, if they are few."""
     a, b = (_quoted_values(cells, cell, runs) for runs in (pair.a, pair.b))
     values = BySeed(pair).reduce(a, b, method="differences").values
     measure = quoted_measure(cell.measure)
@@ -120,6 +123,7 @@ def _share(crowd: Crowd, cells: Cells) -> float:
     """A crowd's share of its workload's requests, in the whole runs of all sides."""
     runs = [run for side in cells.sides.values() for run in side]
     everyone = (UserGroup(None, crowd[0].workload, None),)
+    # A cell needs a measure, but the count of its requests is the same for any.
     of_crowd = cells.request_count(Cell(DOWNTIME, crowd, cells.whole_run), runs)
     total = cells.request_count(Cell(DOWNTIME, everyone, cells.whole_run), runs)
     return of_crowd / max(1, total)

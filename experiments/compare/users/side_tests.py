@@ -18,7 +18,7 @@ from splitbrain.experiments.compare.users.samples import Sample, samples_of
 from splitbrain.experiments.compare.users.undecided import undecided_measures
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Undecided
 
-MOST_WINDOWS = 0.8  # the share of its windows that must follow a joined change, for it to hold throughout
+THROUGHOUT_SHARE = 0.8  # a joined change holds throughout if this share of its windows follow it
 
 
 class SideChanges(NamedTuple):
@@ -32,6 +32,7 @@ def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: boo
     """Test all cells of a side against the baseline. For `pairs` and `is_table` see `CellTests`."""
     samples = samples_of(cells, matched)
     tests = CellTests(samples, cells, matched, pairs=pairs, is_table=is_table)
+    # A family has one measure, and either the joined periods (True) or the single windows.
     families: dict[tuple[Measure, bool], list[Sample]] = {key: [] for key in product(MEASURES, (True, False))}
     for cell, sample in samples.items():
         families[cell.measure, cell.period.is_joined].append(sample)
@@ -50,7 +51,11 @@ def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: boo
 def _changes_of_groups(
     tested: TestedChange, samples: Mapping[Cell, Sample], cells: Cells
 ) -> Iterator[tuple[Cell, CellChange]]:
-    """The cells of single groups that moved with a tested change: in its period, and in the windows of that."""
+    """The cells of single groups that moved with a tested change: in its period, and in the windows of that.
+
+    A cell *follows* the change if it moved the same way, and at least half as far. Half a level is always enough. If
+    all users lost 0.6 levels, a region that lost 0.3 gets the certainty of that test, and one that lost 0.2 does not.
+    """
     measure, crowd, period = tested.sample.cell
     least = min(LARGE, abs(tested.sample.change)) / 2
 
@@ -68,8 +73,9 @@ def _changes_of_groups(
         if measure is MEDIAN and len(in_windows) >= 2 and not moved:
             continue  # a median that moved in none of its windows only lies in the gap between them
 
-        holds_throughout = len(moved) >= MOST_WINDOWS * len(in_windows)
+        holds_throughout = len(moved) >= THROUGHOUT_SHARE * len(in_windows)
         yield in_period.cell, CellChange(in_period.change, tested.certainty, tested.chance, holds_throughout)
+        # If a median did not move in the first window, the later ones tell when it did.
         median_moved_later = measure is MEDIAN and period.is_whole_run and in_windows[:1] != moved[:1]
         if holds_throughout or median_moved_later:
             for sample in moved:
@@ -77,7 +83,11 @@ def _changes_of_groups(
 
 
 def _is_contradicted(cell: Cell, changes: Mapping[Cell, CellChange]) -> bool:
-    """Whether a measure that includes a cell's own moved the other way, for the same users at the same time."""
+    """Whether a measure that includes a cell's own moved the other way, for the same users at the same time.
+
+    For example, a better p50 is no gain if the throughput of its closed loop fell. The other change must be confirmed,
+    or at least as certain as this one.
+    """
     including_measure = INCLUDED_IN.get(cell.measure)
     if including_measure is None:
         return False

@@ -1,4 +1,8 @@
-"""Finds the measures of users that the tests leave open: those that moved, and those whose interval is too wide."""
+"""Finds the measures of users that the tests leave open. There are two reasons for that.
+
+A measure *moved* if its mean changed notably, although no test found a change. And its confidence interval *leaves
+room* if it includes a change that matters: a p50 between 2% lower and 9% higher leaves room for a loss of 5%.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
@@ -18,7 +22,7 @@ from splitbrain.experiments.compare.users.measures import (
 from splitbrain.experiments.compare.users.samples import Sample
 from splitbrain.experiments.compare.users.user_changes import CellChange, Undecided
 
-# A pass needs narrow intervals of these. A p99 or a failover varies too much, and is undecided only if it moved.
+# The measures whose intervals must leave no room. A p99 or a failover varies too much, and is open only if it moved.
 BOUNDED_IN_OPEN_LOOP = (ANSWERED, MEDIAN)
 BOUNDED_IN_CLOSED_LOOP = (SERVED, THROUGHPUT)
 
@@ -34,7 +38,7 @@ def undecided_measures(
     moved = [sample for sample in _moved_without_change(samples, changes) if matters(sample)]
     room_for_loss = []
     room_for_gain = []
-    for sample in _totals(samples, cells):
+    for sample in _samples_to_bound(samples, cells):
         if min(sample.levels.counts) < FEWEST:
             continue
         interval = estimate(sample.levels, method="differences")
@@ -61,13 +65,14 @@ def _moved_without_change(samples: Mapping[Cell, Sample], changes: Mapping[Cell,
         if not sample.covers_all_time or sample.measure in covered_by_others:
             continue
         word = "worse" if sample.change > 0 else "better"
+        # A mean latency matters from less than NOTABLE on, so the caller's `matters` alone decides on it.
         has_moved = sample.measure is MEAN or abs(sample.change) >= NOTABLE
         if has_moved and (sample.measure, word) not in found:
             yield sample
 
 
-def _totals(samples: Mapping[Cell, Sample], cells: Cells) -> Iterator[Sample]:
-    """The whole run of the largest crowds, in each measure that a pass must bound."""
+def _samples_to_bound(samples: Mapping[Cell, Sample], cells: Cells) -> Iterator[Sample]:
+    """The whole run of the largest crowds, in each measure whose interval must leave no room."""
     of_whole_run = [cell for cell in samples if cell.period.is_whole_run]
     for cell in of_whole_run:
         bounded = BOUNDED_IN_CLOSED_LOOP if cells.is_closed_loop(cell.crowd[0]) else BOUNDED_IN_OPEN_LOOP

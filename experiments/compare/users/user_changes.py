@@ -17,10 +17,17 @@ class Certainty(IntEnum):
     SURE = 3
 
 
+class ChangeKind(NamedTuple):
+    """A change without its size. Changes of one kind are shown together."""
+
+    word: Literal["worse", "better"]
+    is_confirmed: bool
+
+
 class CellChange(NamedTuple):
     """How a cell of the table of users differs from the baseline's."""
 
-    levels: float  # see `measures.py`; a loss is positive
+    levels: float  # its size (see `measures.py`); a loss is positive
     certainty: Certainty
     chance: float  # that noise made it
     holds_throughout: bool  # whether it holds in most windows of its period
@@ -42,9 +49,8 @@ class CellChange(NamedTuple):
         return self.word if self.certainty is Certainty.SURE else ""
 
     @property
-    def kind(self) -> tuple[str, bool]:
-        """Its direction, and whether it is at least probable. Changes of one kind are shown together."""
-        return self.word, self.is_confirmed
+    def kind(self) -> ChangeKind:
+        return ChangeKind(self.word, self.is_confirmed)
 
 
 class Undecided(NamedTuple):
@@ -60,8 +66,8 @@ class UserRow(NamedTuple):
 
     title: str  # `reads from eu-west-1`
     share: float  # of their workload's requests
-    spreads: tuple[OverSeeds | None, ...]  # for each side
-    changes: tuple[CellChange | None, ...]
+    spreads: tuple[OverSeeds | None, ...]  # for each side, the median and the range of its runs
+    changes: tuple[CellChange | None, ...]  # for each side; None for the baseline, and for one without a change
     quoted: tuple[OverSeeds | None, ...] = ()  # what a sentence has in place of `spreads`, if the row has a change
     minorities: tuple[Minority | None, ...] = ()  # for each side, the quoted values of the few seeds that changed
 
@@ -76,7 +82,7 @@ class Section(NamedTuple):
     is_joined: bool  # whether it has several windows
     is_main: bool  # whether it is of interest without a change
     rows: tuple[UserRow, ...]
-    measure_title: str  # that of a downtime has its margin
+    measure_title: str  # the measure's title; that of a downtime has a suffix such as `(late_margin 1s)`
 
     @property
     def title(self) -> str:

@@ -41,8 +41,9 @@ def with_users_tested(
             return None
         runs += with_requests
     tables = {run.origin.run: tables[run.origin.run] for run in runs}
-    lagging = tables_without_lag(runs)
-    best_tables = with_shared_limits(sides.values(), tables | lagging) if lagging else None
+    # The best tables are those that the runs could have had without the machine's lag; None if none had any.
+    corrected = tables_without_lag(runs)
+    best_tables = with_shared_limits(sides.values(), tables | corrected) if corrected else None
     tables = with_shared_limits(sides.values(), tables)
 
     sections: list[Section] = []
@@ -77,6 +78,7 @@ def with_users_tested(
 
 
 def _cells_of(batch: Mapping[str, Matched], tables: Mapping[str, Table], without_lag: Cells | None = None) -> Cells:
+    """The cells of a batch of sides. Where their faults have unequal times, only the time in which they agree."""
     unequal = [pair for pair in batch.values() if has_unequal_times(pair)]
     return Cells(by_letter(batch), cut_to_equal_faults(unequal, tables) if unequal else tables, without_lag)
 
