@@ -1,5 +1,15 @@
 """The findings of a comparison's tests, and the verdict that follows from them.
 
+Terms
+    letter      names a side in the data; the baseline is `a`
+    word        the direction of a change: `worse` (a loss), `better` (a gain), or `changed` if neither way is better
+    confirmed   a finding is sure, probable or possible; the first two are confirmed, and only they can fail a gate
+    gate        the pass or fail of `compare --fail-on`
+    anomaly     something that should never happen, such as a lost write
+    spared      a side was spared a step of the faults if it left that step untested more often than the other side
+    unearned    a finding is unearned if it favours a side that was spared a step
+    lag         the delay that a busy machine adds to a run in real time
+
 The findings
     findings.py         all changes that the tests found (finding.py: one; user_findings.py: those on users)
     minority.py         the seeds that a finding rests on, if they are few

@@ -22,7 +22,8 @@ from splitbrain.experiments.measure.metrics import metric_definition
 
 NO_VALUE = "-"
 
-# The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's. `{versus}` is `not` or `against`.
+# The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's. `{versus}` is `not`, or
+# `against` if the machine's lag makes a value only a bound.
 FORMS = {
     DOWNTIME: "serves {b} of {requests} in time, {versus} {a}",  # a downtime is quoted as the share served
     SERVED: "serves {b} of {requests} in time, {versus} {a}",
@@ -39,8 +40,8 @@ FORMS = {
 }
 RECOVERY_FORM = "recovers, while the baseline has no answers {for_users} in the last {a}"
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
-COUNT_FORM = "has {b} {title}, {versus} {a}"
-NUMBER_FORM = "changes {title} from {a} to {b} {for_users}"  # for a count
+ANOMALY_FORM = "has {b} {title}, {versus} {a}"  # `has 7 lost writes, not 0`
+COUNT_FORM = "changes {title} from {a} to {b} {for_users}"  # for any other metric that is a count
 OTHER_FORM = "has {title} of {b} {for_users}, {versus} {a}"
 
 
@@ -96,6 +97,7 @@ def _clause_on_values(finding: Finding, letter: str) -> str:
 
 
 def _form(finding: Finding, letter: str) -> str:
+    """The form of the clause on a metric or on what users saw."""
     if not finding.has_figures(letter):
         return WITHOUT_FIGURES
     if finding.measure is FINAL_OUTAGE and finding.word == "better":
@@ -103,7 +105,7 @@ def _form(finding: Finding, letter: str) -> str:
     if finding.measure and inf not in finding.values:  # an infinite latency reads `no answer`, which fits none of FORMS
         return FORMS[finding.measure]
     if finding.is_of_safety:
-        return COUNT_FORM
+        return ANOMALY_FORM
     if finding.metric and metric_definition(finding.metric).unit == "count":
-        return NUMBER_FORM
+        return COUNT_FORM
     return OTHER_FORM

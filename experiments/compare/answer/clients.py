@@ -1,4 +1,7 @@
-"""Warnings that a comparison may describe the clients, and not the systems."""
+"""Warnings that a comparison may describe the clients, and not the systems.
+
+A *layout* is each region's share of the users, such as `{"eu": 0.6, "us": 0.4}`.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -9,7 +12,7 @@ from splitbrain.experiments.define.plan.layout import users_by_region
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.store import StoredRun
 
-LEAST_SHIFT = 0.02  # of a region's share of the users; less may come from rounding the numbers of clients
+LEAST_SHIFT = 0.02  # layouts differ if some share does by this much; less may come from rounding numbers of clients
 
 
 def client_warnings(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> Iterator[str]:
@@ -39,17 +42,17 @@ def _routing_warning(sides: Sequence[ComparableSide], routings: Sequence[Differe
 
 
 def _moved_users(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> str:
-    """A warning if some side's users are not in the regions of the baseline's, in the same shares."""
+    """A warning if some side's users are not in the regions of the baseline's, in the same shares; or empty."""
     baseline, *others = sides
     baseline_layouts = _layouts(baseline.runs)
     moved = []
     for side, runs in others:
         layouts = _layouts(runs)
         if not all(_is_among(layout, baseline_layouts) for layout in layouts):
-            moved.append(f"{side.title} has {_text(layouts)}")
+            moved.append(f"{side.title} has {_layouts_text(layouts)}")
     if not moved:
         return ""
-    places = "; ".join([f"{baseline.side.title} has {_text(baseline_layouts)}", *moved])
+    places = "; ".join([f"{baseline.side.title} has {_layouts_text(baseline_layouts)}", *moved])
     if paths := [difference.path for difference in differs if _workload_key(difference.path) == "client_regions"]:
         return f"the sides' clients differ in {listed(paths)}, so a change need not come from the system: {places}"
     if any(difference.path.startswith("cluster.") for difference in differs):
@@ -70,7 +73,7 @@ def _are_alike(layout: dict[str, float], other: dict[str, float]) -> bool:
     return all(abs(layout.get(region, 0) - other.get(region, 0)) < LEAST_SHIFT for region in layout | other)
 
 
-def _text(layouts: Sequence[dict[str, float]]) -> str:
+def _layouts_text(layouts: Sequence[dict[str, float]]) -> str:
     """Such as `60% in eu and 40% in us or 100% in eu`."""
     texts = []
     for layout in layouts:

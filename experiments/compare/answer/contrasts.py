@@ -3,6 +3,9 @@
 A cell's content is a `DesignCell`: the harms of one side in one row. It shows a phrase (`TopicHarms`) on each topic,
 such as failed requests or an outage. A reader is a function for one kind of figure. It takes the results of the
 baseline and of a side, and returns their `Contrast`, or None if that figure is missing or would mislead.
+
+Every cell belongs to the row of a fault, except the *usual* one, which is for the time without faults. A *slot* is a
+kind of harm to a request: failed, refused, slow or stale. A *call* is a function of a workload, in any region.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -42,6 +45,11 @@ class Contrast(NamedTuple):
     side_harm: float
 
 
+class _RequestCount(NamedTuple):
+    requests: int
+    in_runs: str  # ` in 2 of 5 runs`; empty if all runs have them
+
+
 Reader: TypeAlias = Callable[[DesignCell, DesignCell], Contrast | None]
 
 
@@ -74,21 +82,21 @@ def readers_of(finding: Finding) -> Sequence[Reader]:
 
 def _request_counts(slot: Slot, baseline: DesignCell, side: DesignCell) -> Contrast | None:
     """The number of failed or of refused requests: `fails 53 requests, not 2`."""
-    baseline_count, baseline_runs = _count_requests(baseline, slot)
-    side_count, side_runs = _count_requests(side, slot)
+    baseline_count, in_baseline_runs = _count_requests(baseline, slot)
+    side_count, in_side_runs = _count_requests(side, slot)
     if _occurs_without_faults(slot, baseline, side) or abs(side_count - baseline_count) < words.FEW:
         return None
-    baseline_text = f"{baseline_count:,}{baseline_runs}"
-    side_text = f"{side_count:,}{side_runs}"
-    clause = f"{VERBS[slot]} {counted(side_count, 'request')}{side_runs}, not {baseline_text}"
+    baseline_text = f"{baseline_count:,}{in_baseline_runs}"
+    side_text = f"{side_count:,}{in_side_runs}"
+    clause = f"{VERBS[slot]} {counted(side_count, 'request')}{in_side_runs}, not {baseline_text}"
     return Contrast(clause, f"{slot} requests", baseline_text, side_text, baseline_count, side_count)
 
 
-def _count_requests(cell: DesignCell, slot: Slot) -> tuple[int, str]:
-    """How many requests of clients a cell shows as failed or refused, and `_in_some_runs` for those."""
+def _count_requests(cell: DesignCell, slot: Slot) -> _RequestCount:
+    """How many requests of clients a cell shows as failed or refused."""
     phrases = [phrase for phrase in cell.topics if phrase.topic == slot and not phrase.harm.is_unknown]
     count = sum(requests_of_clients(phrase) for phrase in phrases)
-    return count, _in_some_runs(cell, phrases)
+    return _RequestCount(count, _in_some_runs(cell, phrases))
 
 
 def _in_some_runs(cell: DesignCell, phrases: Sequence[TopicHarms]) -> str:
@@ -163,6 +171,7 @@ def _outage_in_all_runs(cell: DesignCell) -> Unanswered | None:
 
 
 def _is_harmed(cell: DesignCell) -> bool:
+    """Whether some requests got no answer, or a slow one."""
     return bool(cell.on("outage") or cell.on("failed") or cell.on("slow"))
 
 
@@ -184,10 +193,10 @@ def _failover_times(baseline: DesignCell, side: DesignCell) -> Contrast | None:
     if not baseline_failover or not side_failover or baseline_failover.service != side_failover.service:
         return None
     baseline_ms, side_ms = baseline_failover.length_ms, side_failover.length_ms
-    side_runs = side.in_runs(side_failover.runs)
+    in_side_runs = side.in_runs(side_failover.runs)
     baseline_text = words.length_text(baseline_ms) + baseline.in_runs(baseline_failover.runs)
-    side_text = words.length_text(side_ms) + side_runs
-    clause = f"has a {cause_words.outage_text(side_failover)}{side_runs}, not {baseline_text}"
+    side_text = words.length_text(side_ms) + in_side_runs
+    clause = f"has a {cause_words.outage_text(side_failover)}{in_side_runs}, not {baseline_text}"
     return Contrast(clause, "time to a new leader", baseline_text, side_text, baseline_ms, side_ms)
 
 
@@ -273,7 +282,10 @@ def _levels_moved(baseline_ms: float, side_ms: float) -> float:
 def _groups_that_moved(
     baseline_waits_ms: Mapping[UserGroup, float], side_waits_ms: Mapping[UserGroup, float], found_levels: float
 ) -> list[UserGroup]:
-    """The users of each call whose latency moved as in the finding, by at least half as much, in every region."""
+    """The users of each call whose latency moved as in the finding, by at least half as much, in every region.
+
+    If the finding is a rise of two levels, the reads are quoted only if they rose by one level or more everywhere.
+    """
     shared_groups = [group for group in side_waits_ms if group in baseline_waits_ms]
     unmoved_calls = set()
     for group in shared_groups:

@@ -1,4 +1,13 @@
-"""The one line on what a comparison's runs leave open, with its remedy."""
+"""The one line on what a comparison's runs leave open, with its remedy.
+
+Of these *doubts*, the first that applies to any side is shown:
+
+1. The machine's lag can explain a change.
+2. Too few requests were sent during a fault to show its harm.
+3. A check or an expectation changed, but that does not count.
+4. The speed differs, and so do the regions of the first leaders.
+5. The seeds are too few.
+"""
 
 from collections.abc import Sequence
 
@@ -18,18 +27,21 @@ ONE_SEED = "one seed can't show the noise; run with --repeat 8"
 
 def doubt_of(comparison: Comparison, *, with_seeds: bool = True) -> str:
     """The gravest doubt; empty if there is none. `with_seeds`: a lack of seeds counts too."""
-    pairs = comparison.tables
-    if unknown := [change for part, letter in pairs for change in part.due_to_lag if change.of == letter]:
+    parts_and_letters = comparison.tables
+    unknown: list[UnknownChange] = []
+    for part, letter in parts_and_letters:
+        unknown += [change for change in part.due_to_lag if change.of == letter]
+    if unknown:
         return _doubt_on_lag(unknown)
-    if any(has_few_requests(part, letter) for part, letter in pairs):
+    if any(has_few_requests(part, letter) for part, letter in parts_and_letters):
         return FEW_REQUESTS
-    for part, letter in pairs:
+    for part, letter in parts_and_letters:
         if doubt := _doubt_on_checks(part, letter):
             return doubt
-    for part, letter in pairs:
+    for part, letter in parts_and_letters:
         if doubt := _doubt_on_first_leaders(part, letter):
             return doubt
-    return _doubt_on_seeds(pairs) if with_seeds else ""
+    return _doubt_on_seeds(parts_and_letters) if with_seeds else ""
 
 
 def has_few_requests(part: Comparison, letter: str) -> bool:
@@ -66,9 +78,9 @@ def _doubt_on_lag(unknown: Sequence[UnknownChange]) -> str:
 def _doubt_on_checks(part: Comparison, letter: str) -> str:
     """The first check or expectation whose change does not count: `check x failed on new, which may be chance`."""
     for row in part.judged:
-        if row.of != letter or not row.note:
+        if row.of != letter or not row.note:  # a note says why the change does not count
             continue
-        if row.b is False:
+        if row.b is False:  # the side failed it
             result = f"{judgement(row, 'b')} on {part.title(letter)}"
         else:
             result = f"{judgement(row, 'a')} on {part.title('a')}"
@@ -88,14 +100,14 @@ def _doubt_on_first_leaders(part: Comparison, letter: str) -> str:
     return f"the first leader fell in {regions}, which changes the latency; set `first_leader`"
 
 
-def _doubt_on_seeds(pairs: Sequence[tuple[Comparison, str]]) -> str:
+def _doubt_on_seeds(parts_and_letters: Sequence[tuple[Comparison, str]]) -> str:
     """What the seeds can't decide: the voting metrics, or else what the users of some side saw."""
     undecided_rows: list[MetricRow] = []
-    for part, letter in pairs:
+    for part, letter in parts_and_letters:
         undecided_rows += [row for row in part.voting if row.of == letter and row.word in UNDECIDED]
     if undecided_rows:
         return _why_undecided(undecided_rows)
-    for part, letter in pairs:
+    for part, letter in parts_and_letters:
         if doubt := _doubt_on_users(part, letter):
             return doubt
     return ""

@@ -47,7 +47,7 @@ class Finding(NamedTuple):
     is_unearned: bool = False  # whether it favours a side that was spared a step of the faults
     in_runs: str = ""  # `in 2 of 5 runs` if the change rests on so few; `texts` then has their values
     minority: Minority | None = None  # those values as numbers; a check has none
-    has_lag: bool = False  # whether one of `texts` is a bound, since it is mostly the machine's lag
+    has_lag: bool = False  # whether one of `texts` is only a bound, since it is mostly the machine's lag
 
     @property
     def is_confirmed(self) -> bool:

@@ -21,7 +21,7 @@ from splitbrain.experiments.results.overview.expectations import expectation_wor
 from splitbrain.experiments.results.overview.readings import LOST
 from splitbrain.experiments.text.short_amounts import short_amount
 
-FAR_TAIL = "latency_p99_9_ms"  # it can grow tenfold while the mean latency stays within its quarter
+FAR_TAIL = "latency_p99_9_ms"  # it can grow tenfold while the mean latency grows too little to matter
 
 
 def findings_of(part: Comparison, letter: str) -> tuple[Finding, ...]:
@@ -109,7 +109,8 @@ def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:
 def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
     """A finding for each large change of a shown metric or the far tail that may be a loss, but is in no verdict.
 
-    Either the metric only explains, or it has no better direction and changed in too few seeds for a test.
+    Either the metric only explains, or it has no better direction and changed in too few seeds for a test. In the
+    first case the medians are compared, and in the second the highest values. Large means by EACH_FACTOR or more.
     """
     rows = list(part.shown)
     if part.users:  # with `--metric`, only the named ones are of interest
@@ -208,7 +209,10 @@ def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]
 
 
 def direction_of_changes(findings: Sequence[Finding]) -> str:
-    """Some findings in a word or two, such as `probably worse`; empty unless some change is at least probable."""
+    """Some findings in a word or two, such as `probably worse`; empty unless some change is at least probable.
+
+    A trade-off is as certain as the less certain of its gain and its loss. A gain beside a possible loss is not named.
+    """
     worse = _highest_certainty(findings, "worse")
     better = _highest_certainty(findings, "better")
     if worse is Certainty.POSSIBLE and any(finding.word == "worse" for finding in findings):
@@ -228,4 +232,5 @@ def direction_of_changes(findings: Sequence[Finding]) -> str:
 
 
 def _highest_certainty(findings: Sequence[Finding], word: str) -> Certainty:
+    """POSSIBLE also if there is no finding in this direction, since neither case is named."""
     return max((finding.certainty for finding in findings if finding.word == word), default=Certainty.POSSIBLE)

@@ -1,4 +1,8 @@
-"""What keeps a gate from passing although nothing got worse: whatever was not compared."""
+"""What keeps a gate from passing although nothing got worse: whatever was not compared.
+
+Each such *gap* is a line of text with its remedy, such as `new lost clients with a host; run it again`.
+`gaps_by_side` collects them, and each other public function looks for one kind.
+"""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
@@ -17,7 +21,7 @@ from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import has_large_lag
 from splitbrain.experiments.results.store.summary import SCHEDULE
 
-ONLY_ON_TROUBLE = frozenset((CLIENTS, PRIVATE_STATE, SCHEDULE))  # verdicts that no `check` asks for
+ONLY_ON_TROUBLE = frozenset((CLIENTS, PRIVATE_STATE, SCHEDULE))  # checks that a run has only if it had a problem
 
 
 def gaps_by_side(
@@ -33,6 +37,7 @@ def gaps_by_side(
     """By letter, what was not compared between a side and the baseline. Each line has its remedy.
 
     Args:
+        matched: the pair of each side over all points, by letter.
         points: the pairs of each point, by letter.
         tables: the tables of users, by the id of the run.
         in_cells: the ids of the runs that need no partner, since a table of scenarios compares them.
@@ -108,7 +113,7 @@ def unjudged_anomalies(side: Side, points: Iterable[Matched], metrics: Sequence[
 def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]:
     """A line if the sides of some points ran under unequal faults, with the remedy unless that was intended."""
     unequal = {point: sides for point, sides in points.items() if not all(map(has_equal_faults, sides.values()))}
-    where = f" in {listed(list(unequal), most=2)}" if any(unequal) else ""
+    where = f" in {listed(list(unequal), most=2)}" if any(unequal) else ""  # a sole point has the name ""
     pairs = [pair for sides in unequal.values() for pair in sides.values()]
     if any(map(has_unequal_times, pairs)):
         yield (

@@ -41,12 +41,16 @@ def gate_of(comparison: Comparison, fail_on: str, options: Options | None = None
 
     Args:
         fail_on: one of FAIL_ON. "undecided" judges as "worse" does, and is ok only with a pass.
-        options: the user's others, which the command for more seeds repeats.
+        options: the user's other options, which the command for more seeds repeats.
     """
     return _decided(comparison, fail_on, options or Options())._replace(fails_if_undecided=fail_on == "undecided")
 
 
 def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
+    """A gate fails on a confirmed finding or on lost runs. Otherwise it passes, unless something is left open.
+
+    That is whatever was not compared, a finding that is only possible, or an interval that leaves room for one.
+    """
     failing_words = CHANGES if fail_on == "change" else ("worse",)
     verb = "changed" if fail_on == "change" else "got worse"
     verdicts = verdicts_of(comparison)
@@ -59,7 +63,7 @@ def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
     open_titles: list[str] = []
     for verdict in verdicts:
         open_titles += [finding.title for finding in verdict.possible if finding.word in failing_words]
-    if not reasons:  # beside what was not compared, only a change that was seen is worth more seeds
+    if not reasons:  # if something was not compared, that remedy comes before more seeds for a merely wide interval
         for verdict in verdicts:
             open_titles += _titles_with_room(verdict, fail_on)
     command = ""
@@ -73,7 +77,7 @@ def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
 
 
 def _titles_with_room(verdict: SideVerdict, fail_on: str) -> Sequence[str]:
-    """What the runs leave room for, of that which would fail the gate."""
+    """The titles of what is undecided, and whose interval includes a change that would fail this gate."""
     return [question.title for question in verdict.undecided] if fail_on == "change" else verdict.may_be_worse
 
 

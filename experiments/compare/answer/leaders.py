@@ -11,7 +11,10 @@ LEADER_SETTINGS = ("first_leader", *LASTING_CHOICES)
 
 
 def first_leaders(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, tuple[str, ...]]:
-    """The regions of each side's first leaders, if the sides have the same servers and some side chose none."""
+    """By letter, the regions in which a side's runs had their first leader.
+
+    It is empty if a difference would be no chance: the sides' servers are in other regions, or all chose their leader.
+    """
     plans = [run.plan for runs in sides.values() for run in runs]
     has_other_servers = len({plan.cluster.regions for plan in plans}) > 1
     if has_other_servers or all(_sets_any(plan, LEADER_SETTINGS) for plan in plans):

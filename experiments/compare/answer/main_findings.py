@@ -1,4 +1,8 @@
-"""Chooses the findings that a sentence states, out of the many that say much the same."""
+"""Chooses the findings that a sentence states, out of the many that say much the same.
+
+A sentence has up to two halves: `it answers in 1.4 ms, not 360 ms; but it loses 7 writes, not 0`. Each half has at most
+one clause on a *subject*, such as availability, speed, or the checks.
+"""
 
 from collections.abc import Sequence
 
@@ -19,6 +23,7 @@ from splitbrain.experiments.compare.users.measures import (
 )
 
 MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it
+LEAST_SHARE_OF_FIRST = 0.5  # a plainer finding may replace the first on its subject if it has this share of its size
 
 # The measures of one subject, the most familiar first. They tend to move together, so a sentence quotes only one.
 AVAILABILITY = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FINAL_OUTAGE, FAILOVER)
@@ -30,7 +35,7 @@ def halves(verdict: SideVerdict, most: int = MOST_CLAUSES) -> tuple[list[Finding
     before_but = _leading_findings(verdict)[:most]
     if not verdict.gains:
         return before_but, []
-    if not verdict.losses:
+    if not verdict.losses:  # its losses are at most possible
         return before_but, worth_a_clause(verdict.contrary, verdict.of)[:most]
     losses = worth_a_clause(verdict.losses, verdict.of)
     after_but = losses[:most]
@@ -83,11 +88,11 @@ def _subject(finding: Finding) -> object:
 
 
 def _plainest(findings: Sequence[Finding]) -> Finding:
-    """The finding on a subject that is easiest to follow, among those at least half as large as the first.
+    """The finding on a subject that is easiest to follow, among those not much smaller than the first.
 
     One that the table shows is preferred, then one that needs no fault, and then one with a familiar measure.
     """
-    candidates = [finding for finding in findings if finding.size >= findings[0].size / 2]
+    candidates = [finding for finding in findings if finding.size >= LEAST_SHARE_OF_FIRST * findings[0].size]
     if in_table := [finding for finding in candidates if finding.quote]:
         candidates = in_table
     if without_faults := [finding for finding in candidates if finding.is_calm]:

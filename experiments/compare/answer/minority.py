@@ -1,6 +1,6 @@
 """Finds the seeds that a change rests on, if they are too few to move the median.
 
-The tests use means, and screens show medians. A disaster in seven seeds of 17 moves only the first.
+The tests use means, and screens show medians. A disaster in seven seeds of 17 moves only the mean.
 """
 
 from collections.abc import Callable
@@ -27,6 +27,9 @@ class Minority(msgspec.Struct, frozen=True, kw_only=True):
 def minority_of(values: Values, level: Callable[[float], float] = float, *, least: float = 0.0) -> Minority | None:
     """The seeds that have at least half of the mean change; None if most have, or if all have a change that matters.
 
+    If five seeds go from 10 each to 10, 10, 10, 50 and 70, the mean change is 20. The last two seeds have at least half
+    of that, so the minority is `in 2 of 5 runs`, with 60 against 10.
+
     Args:
         level: puts a value on the scale on which it was tested.
         least: the smallest change that matters, on that scale.
@@ -35,12 +38,14 @@ def minority_of(values: Values, level: Callable[[float], float] = float, *, leas
         return None
     pairs = _pairs(values, level)
     changes = [level(b) - level(a) for a, b in pairs]
-    if fmean(changes) < 0:
+    if fmean(changes) < 0:  # from here on, a positive change is one in the direction of the mean
         changes = [-change for change in changes]
-    half = fmean(changes) / 2
-    if not half or median_low(changes) >= half or min(changes) > least:
+    half_of_mean = fmean(changes) / 2
+    most_have_changed = median_low(changes) >= half_of_mean
+    all_changes_matter = min(changes) > least
+    if half_of_mean == 0 or most_have_changed or all_changes_matter:
         return None
-    changed = [pair for pair, change in zip(pairs, changes, strict=True) if change >= half]
+    changed = [pair for pair, change in zip(pairs, changes, strict=True) if change >= half_of_mean]
     return Minority(
         seeds=len(changed),
         all_seeds=len(pairs),

@@ -1,4 +1,13 @@
-"""The advice for an undecided gate: a command that runs all sides again with twice the seeds."""
+"""The advice for an undecided gate: a command that runs all sides again with twice the seeds.
+
+A *group* is the runs that one `splitbrain run` made, and `@last-group` names the newest. The command depends on how the
+sides were made of groups. `_rerun` tells four cases apart; each `run` also gets `--repeat`:
+
+    one whole group, split into sides   run GROUP; compare @last-group --group-by KEY
+    a whole group for each side         run OLD; run NEW; compare @last-group~1 @last-group
+    a single run for each side          run RUN_A; run RUN_B; compare @last-group~1 @last-group
+    anything else                       run GROUP, for each group; no `compare` would select the same sides
+"""
 
 import shlex
 from collections import Counter
@@ -13,7 +22,7 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.program_hashes import kept_hashes
 from splitbrain.experiments.text.short_path import near
 
-USUAL_SEEDS = 8  # in place of twice one seed, since two allow no test either
+SEEDS_AFTER_ONE = 8  # the advice after a single seed, since two allow no test either
 
 
 class Options(NamedTuple):
@@ -27,10 +36,17 @@ class Options(NamedTuple):
     splits_a_group: bool = False  # whether the user named one group, and not its parts
 
 
+class _Rerun(NamedTuple):
+    """How to repeat the sides of a comparison."""
+
+    targets: Sequence[str]  # the ids of groups or runs, each of which gets a `splitbrain run`
+    new_sides: Sequence[str]  # the arguments of `compare` that make the same sides of the new runs; empty if none do
+
+
 def advised_seeds(comparison: Comparison) -> int:
     """Twice the seeds of the side that has the fewest."""
     seeds = min(len(set(side.seeds)) for side in comparison.sides)
-    return 2 * seeds if seeds > 1 else USUAL_SEEDS
+    return 2 * seeds if seeds > 1 else SEEDS_AFTER_ONE
 
 
 def command_for_more_seeds(comparison: Comparison, fail_on: str, options: Options) -> str:
@@ -46,42 +62,44 @@ def command_for_more_seeds(comparison: Comparison, fail_on: str, options: Option
     if len({min(side.seeds) for side in comparison.sides}) > 1:  # the same seeds take most of the noise out
         seeds += ["--seed", str(min(comparison.sides[0].seeds))]
 
-    targets, new_sides = _targets_and_new_sides(comparison, runs, options)
-    commands = [["run", target, *seeds] for target in targets]
-    if new_sides:
+    rerun = _rerun(comparison, runs, options)
+    commands = [["run", target, *seeds] for target in rerun.targets]
+    if rerun.new_sides:
         judging = [*_option("--metric", *options.metrics), *options.flags, "--fail-on", fail_on]
-        commands.append(["compare", *new_sides, *judging])
+        commands.append(["compare", *rerun.new_sides, *judging])
     (store,) = stores
     in_store = [] if store == options.default_store else ["--store", near(store)]
     # Not `&&`: a run that is not ok exits with 1, and is still compared.
     return "; ".join(shlex.join(["splitbrain", *words, *in_store]) for words in commands)
 
 
-def _targets_and_new_sides(
-    comparison: Comparison, runs: Sequence[StoredRun], options: Options
-) -> tuple[list[str], list[str]]:
-    """What to run again, and the arguments of `compare` that make the same sides of the new runs, if any do."""
-    sizes = Counter(run.origin.group for run in runs)
-    groups = list(sizes)
-    are_whole = all(sizes[run.origin.group] >= run.origin.group_size for run in runs)
+def _rerun(comparison: Comparison, runs: Sequence[StoredRun], options: Options) -> _Rerun:
+    """The first of the four cases at the top of this file that fits."""
+    compared_runs_by_group = Counter(run.origin.group for run in runs)
+    groups = list(compared_runs_by_group)
+    are_whole = all(compared_runs_by_group[run.origin.group] >= run.origin.group_size for run in runs)
     if are_whole and len(groups) == 1 and options.splits_a_group:
         splitting = [*_option("--group-by", options.group_by), *_option("--baseline", options.baseline)]
-        return groups, [*_latest_groups(1), *splitting]
+        return _Rerun(groups, new_sides=[*_latest_groups(1), *splitting])
     if are_whole and _has_group_for_each_side(comparison, groups):
-        return groups, _latest_groups(len(groups))
+        return _Rerun(groups, new_sides=_latest_groups(len(groups)))
     if len(runs) == len(comparison.sides):
-        return [run.origin.run for run in runs], _latest_groups(len(runs))
-    return groups, []
+        return _Rerun([run.origin.run for run in runs], new_sides=_latest_groups(len(runs)))
+    return _Rerun(groups, new_sides=[])
 
 
 def _option(name: str, *values: str | None) -> Iterator[str]:
+    """The words of an option, once for each value that is given: `--metric a --metric b`."""
     for value in values:
         if value is not None:
             yield from (name, value)
 
 
 def _differ_in_programs(runs: Sequence[StoredRun]) -> bool:
-    """A run keeps the user's Python files, but no program, and not splitbrain. All sides would get today's build."""
+    """Whether the runs used different builds of some program, or of splitbrain.
+
+    A run keeps the user's Python files, but not these. So a rerun would give all sides today's build.
+    """
     builds: set[tuple[str, str | None]] = set()
     for run in runs:
         builds.update(kept_hashes(run.path).items())
@@ -92,8 +110,12 @@ def _differ_in_programs(runs: Sequence[StoredRun]) -> bool:
 def _differ_in_other_files(comparison: Comparison) -> bool:
     """Whether the same settings, code and seeds gave other runs, as after an edit of a file that the code reads."""
     baseline, *others = comparison.runs.values()
-    pairs = (match(baseline, runs)._replace(alone=0) for runs in others)
-    return any(pair.is_controlled and not is_identical(pair) and not differ_in_design(pair) for pair in pairs)
+    for runs in others:
+        # Only partners tell anything here. `is_identical` would be false for any pair that has a run without one.
+        partners = match(baseline, runs)._replace(alone=0)
+        if partners.is_controlled and not is_identical(partners) and not differ_in_design(partners):
+            return True
+    return False
 
 
 def _has_group_for_each_side(comparison: Comparison, groups: Sequence[str]) -> bool:

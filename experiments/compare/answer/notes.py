@@ -13,7 +13,11 @@ from splitbrain.experiments.text.plurals import counted
 def limits_of(
     sides: Sequence[ComparableSide], matched: Mapping[str, Matched], in_cells: Collection[str]
 ) -> Iterator[str]:
-    """Notes on the limits of the comparison. The runs `in_cells` count towards a cell even without a partner."""
+    """Notes on the runs that were left out, and on what else makes the sides less comparable.
+
+    Args:
+        in_cells: the ids of the runs that need no partner, since a table of scenarios compares them.
+    """
     for side, _ in sides:
         yield from (f"left out of {side.title}: {reason}" for reason in side.left_out)
     baseline, *others = sides
@@ -33,7 +37,7 @@ def limits_of(
 
 
 def notes_on_small_machines(sides: Iterable[Side]) -> Iterator[str]:
-    """For a comparison without tables of harms, below which it would stand."""
+    """A note on each side whose machine was too small. A table of harms has such a note of its own."""
     for side in sides:
         if side.too_small:
             yield f"{side.title}: the machine was too small for {side.too_small} of {counted(len(side.runs), 'run')}"
@@ -97,7 +101,7 @@ def _notes_on_partners(
 
 
 def _notes_on_load(baseline: Side, side: Side, matched: Matched) -> Iterator[str]:
-    """A note if both sides ran in real time, but in different groups, so that the machine's load may have changed."""
+    """A note if both sides ran in real time, but not from one command, so that the machine's load may have changed."""
     baseline_runs = [run for run in matched.a if is_real_time(run.plan)]
     side_runs = [run for run in matched.b if is_real_time(run.plan)]
     baseline_groups = {run.origin.group for run in baseline_runs}

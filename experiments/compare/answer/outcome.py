@@ -101,8 +101,9 @@ class SideVerdict(NamedTuple):
     def outcome(self) -> Outcome:
         """The verdict in one word. It is `different` if only metrics without a better direction changed.
 
-        A gain beside a loss that may be real is undecided. A loss is never excused by a gain that may be chance.
-        Either is undecided beside a large change the other way that the machine's lag leaves open.
+        Gains and losses are not treated alike. A gain beside a loss that may be real is `undecided`, but a loss beside
+        a gain that may be chance is still `worse`. Both are `undecided` if the machine's lag leaves open a large change
+        the other way.
         """
         if self.losses and self.gains:
             return "trade"
@@ -148,6 +149,7 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], letter: str)
     findings.sort(key=lambda finding: finding.rank)
 
     voting_rows = _voting_rows(parts, letter)
+    # A row that `looks` changed has a probable finding already.
     undecided_rows = [titled for titled in voting_rows if titled.row.word in UNDECIDED and not titled.row.looks]
     unknown = [change for part in parts for change in part.due_to_lag if change.of == letter]
     not_tested = tuple(_clauses_on_spared_steps(parts, letter))

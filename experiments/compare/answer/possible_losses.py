@@ -1,14 +1,14 @@
 """Finds the losses that no test confirms, but that the runs don't rule out either.
 
 Something *may be worse* if its interval leaves room for a loss that matters. It *looks worse* if its values show one.
+If 10% matter, a latency whose ratio lies between 0.5 and 1.2 may be worse. It also looks worse if its median rose from
+100 to 111 ms.
 """
 
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.answer.doubts import (
-    lacks_intervals,
-)
+from splitbrain.experiments.compare.answer.doubts import lacks_intervals
 from splitbrain.experiments.compare.answer.findings import judged_title
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 
@@ -50,7 +50,7 @@ def titles_that_look_worse(parts: Sequence[Comparison], letter: str, rows: Seque
 
 def _may_be_worse(row: MetricRow) -> bool:
     """Whether the interval of an undecided metric leaves room for a loss that matters."""
-    if not row.better:
+    if not row.better:  # neither direction is a loss
         return False
     is_always_zero = row.spread_b is not None and not row.spread_b.high
     if row.better == "lower" and is_always_zero:
@@ -61,7 +61,7 @@ def _may_be_worse(row: MetricRow) -> bool:
     else:
         low, high = row.low, row.high
         lowest_harmless, highest_harmless = 1 / (1 + row.least), 1 + row.least
-    if low is None or high is None:
+    if low is None or high is None:  # without an interval, nothing is ruled out
         return True
     return high > highest_harmless if row.better == "lower" else low < lowest_harmless
 

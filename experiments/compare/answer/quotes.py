@@ -4,6 +4,9 @@ The table of harms has a row for each fault and a column for each side. The sent
 the reader can find in it. So for each finding, this module looks for a row in which the cells of the baseline and of
 the side differ in the finding's direction; `contrasts.py` reads the figures from them. A quote only changes the
 wording: the tests alone decide whether there is a change, and in which direction.
+
+For example, a test finds more downtime, and the row `kill` has outages of 3 s for the baseline and 6 s for the side.
+The quote is then `gives no answers for 6 s, not 3 s (kill)`.
 """
 
 from collections.abc import Iterator, Sequence
@@ -20,7 +23,7 @@ from splitbrain.experiments.results.harms.table.harm_table import CALM, CHECKS, 
 from splitbrain.experiments.results.store import StoredRun
 
 ALL_STEPS = "all steps"
-APART = 1.2  # two cells show a change only if one's harm is more than this many times the other's
+LEAST_FACTOR = 1.2  # two cells show a change only if one's harm is more than this many times the other's
 
 
 class _Columns(NamedTuple):
@@ -171,7 +174,8 @@ def _is_self_contained(row: HarmRow, columns: _Columns) -> bool:
 
 def _best_quote(finding: Finding, cell_pairs: Sequence[_CellPair], letter: str) -> Quote | None:
     """A quote of the plainest kind of figure that shows a finding in some row; None if no figure does."""
-    if finding.in_runs and not finding.anomaly:  # the cell of an anomaly counts its runs; others may hide them
+    # A cell shows medians, which hide a change in a few runs. Only the cell of an anomaly says how many runs have it.
+    if finding.in_runs and not finding.anomaly:
         return None
     for read_contrast in readers_of(finding):
         candidates = []
@@ -196,8 +200,8 @@ def _shows_finding(contrast: Contrast, finding: Finding) -> bool:
     if contrast.baseline_text == contrast.side_text:
         return False
     if finding.word == "worse":
-        return contrast.side_harm > APART * contrast.baseline_harm
-    return contrast.baseline_harm > APART * contrast.side_harm
+        return contrast.side_harm > LEAST_FACTOR * contrast.baseline_harm
+    return contrast.baseline_harm > LEAST_FACTOR * contrast.side_harm
 
 
 def _as_quote(cells: _CellPair, contrast: Contrast, letter: str) -> Quote:

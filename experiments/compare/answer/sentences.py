@@ -80,8 +80,8 @@ def sentence(verdict: SideVerdict, *, most: int = MOST_CLAUSES) -> str:
     if not verdict.findings:
         return _sentence_without_findings([verdict])
     scope = "In this run, " if verdict.seeds == 1 else ""
-    is_open_trade = verdict.outcome == "undecided" and (verdict.gains or verdict.losses)
-    claim = "may be a trade-off against" if is_open_trade else CLAIMS[verdict.outcome]
+    may_be_trade = verdict.outcome == "undecided" and (verdict.gains or verdict.losses)
+    claim = "may be a trade-off against" if may_be_trade else CLAIMS[verdict.outcome]
     return f"{scope}{verdict.side} {claim} {verdict.baseline}: it {_clauses(verdict, most)}."
 
 
@@ -94,6 +94,7 @@ def _clauses(verdict: SideVerdict, most: int) -> str:
         text += f"; but it {losses_text}"
     elif verdict.gains and verdict.look_worse:
         text += f"; but it looks worse in {listed(verdict.look_worse, most=most)}"
+    # The last clause is only possible if nothing is confirmed, or if it is an unconfirmed loss after a gain.
     ends_with_confirmed = verdict.losses or (verdict.gains and not verdict.contrary and not verdict.look_worse)
     if verdict.outcome == "undecided" and not ends_with_confirmed:
         return f"{text}, which may be chance"

@@ -36,7 +36,7 @@ from splitbrain.experiments.results.store import StoredRun
 
 ALL_USERS = "all users"
 LONGER = 1.2  # one side's outage counts as longer if it is more than this many times the other's
-LATE_MARGIN_MS = LATE_MARGIN_NS / 1e6
+LEAST_OUTAGE_MS = LATE_MARGIN_NS / 1e6  # it must also be longer than the time by which an answer may be late
 
 
 class _Move(NamedTuple):
@@ -123,7 +123,7 @@ def _is_latency_due_to_failures(move: _Move, moves: Sequence[_Move], column: int
     if move.measure not in LATENCIES:
         return False
     answered_only = move.row.quoted  # each side's latency without its unanswered requests
-    if answered_only == move.row.spreads:
+    if answered_only == move.row.spreads:  # unanswered requests made no difference
         return False
     if _medians_show_change(move, move.measure, answered_only[0], answered_only[column]):
         return False
@@ -134,9 +134,9 @@ def _is_latency_due_to_failures(move: _Move, moves: Sequence[_Move], column: int
 def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, letter: str) -> list[_Move]:
     """Drop the moves of downtime that contradict a confirmed change of a closed loop's throughput.
 
-    The side whose throughput fell gains nothing by less downtime, since its clients may all wait just short of the
-    limit for a late answer. If that side is the baseline, the other's downtime is no loss either, unless the other has
-    the longer time without answers.
+    Clients that all wait just short of the limit for a late answer have little throughput, but no downtime. So a side
+    with a worse throughput gains nothing by less downtime. And one with a better throughput loses nothing by more
+    downtime, unless it also has the longer time without any answers.
     """
     pair = part.matched.get(letter)
     if not pair or not any(is_closed_loop(run) for run in pair.b):
@@ -144,7 +144,7 @@ def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, l
     word = _direction_of_throughput(part, letter)
     if not any(move.measure is THROUGHPUT and move.change.word == word and move.is_confirmed for move in moves):
         return moves
-    if word == "better" and _outage_ms(pair.b) > max(LONGER * _outage_ms(pair.a), LATE_MARGIN_MS):
+    if word == "better" and _has_longer_outage(pair.b, than=pair.a):
         return moves
     return [move for move in moves if move.measure not in (DOWNTIME, SERVED) or move.change.word == word]
 
@@ -157,8 +157,12 @@ def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
     return None
 
 
+def _has_longer_outage(runs: Sequence[StoredRun], *, than: Sequence[StoredRun]) -> bool:
+    return _outage_ms(runs) > max(LONGER * _outage_ms(than), LEAST_OUTAGE_MS)
+
+
 def _outage_ms(runs: Sequence[StoredRun]) -> float:
-    """The longest time without answers that a cell would state for these runs."""
+    """The longest time without answers that the table of harms would state for these runs; 0 if there is none."""
     cell = whole([Run(run.plan, run.summary) for run in runs if run.summary])
     outage = longest_outage(cell)
     return outage.length_ms if outage else 0

@@ -18,7 +18,11 @@ def verdict_sentences(comparison: Comparison) -> list[str]:
 
 
 def _doubts(comparison: Comparison) -> list[str]:
-    """At most one clause each on an untested step, on another doubt, and on a single seed."""
+    """What the verdicts leave open, in at most three clauses.
+
+    The first names a step that a side was spared. The second is the gravest doubt (`doubts.py`) other than a lack of
+    seeds; or else something that was not compared; or else the lack of seeds. The third warns of a single seed.
+    """
     verdicts = verdicts_of(comparison)
     doubts = []
     for verdict in verdicts:
@@ -44,7 +48,7 @@ def result(comparison: Comparison) -> str:
 
 
 def headline(comparison: Comparison, of: str) -> str:
-    """The verdict on one side."""
+    """The verdict on the side with the letter `of`, as if it were the only one beside the baseline."""
 
     def narrowed(part: Comparison) -> Comparison:
         return msgspec.structs.replace(
