@@ -1,5 +1,16 @@
 """The cells of the table of harms: what one design suffered in one row, and the words for that.
 
+A cell such as `8% of writes in eu fail for 9 s, and 2 other requests (74 failed); n1 is saturated` has two
+*statements*. The first is the *phrase* on a topic, here the failed requests. It has two *clauses*, each for some users.
+
+Terms, beside those of `harms/`:
+  example      the run whose users and cause a phrase names. The numbers are medians of all runs that have the topic.
+  common       at least half of a cell's runs have it. Otherwise it is *rare*.
+  grave        a failed check, or lost or doubled items. All other harms are harms to requests.
+  burst        one span of a harm that comes and goes.
+  closed loop  a workload whose clients wait for each answer, so that a harm lowers their throughput.
+  failed       as a topic, it leaves out the refusals, which have their own. As a harm's `kind`, it includes them.
+
 The numbers
   matching.py        which steps of several runs share a row
   run_cell.py        what a cell covers of one run, sorted into topics

@@ -47,12 +47,15 @@ def cause_text(cause: Cause) -> str:
 
 def with_share(text: str, share: float) -> str:
     """A cause's text, with its share of a harm's requests if that is under half: `for 30% of them, n1 is saturated`."""
-    return f"for {max(share, 0.01):.0%} of them, {text}" if share < 0.5 else text
+    if share >= 0.5:
+        return text
+    stated_share = max(share, 0.01)  # `0%` would deny the cause
+    return f"for {stated_share:.0%} of them, {text}"
 
 
 def reply_text(harm: Harm, reply: Reply) -> str:
     """`HTTP 500`, `3 failed with HTTP 502`."""
-    if harm.kind != "failed":
+    if harm.kind != "failed":  # a loss or a stale read has a reply only if all reads got it
         return f"every answered read got HTTP {reply.status}"
     if harm.replied < harm.count:
         return f"{harm.replied:,} {harm.slot} with HTTP {reply.status}"
@@ -64,7 +67,7 @@ def reply_note(reply: Reply) -> str:
 
 
 def exits_text(exits: Sequence[Exit], count: int) -> str:
-    """`app1 exits`, `n1 and n2 exit 5 times in all`."""
+    """`app1 exits`, `n1 and n2 exit 5 times in all`. `count` is the number of exits of all servers together."""
     servers = list(dict.fromkeys(ended.server for ended in exits))
     verb = "exit" if len(servers) > 1 else "exits"
     text = f"{some(servers)} {verb}"

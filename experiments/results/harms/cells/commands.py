@@ -1,6 +1,7 @@
 """What a cell says of an operator's commands: `done after 0.5 s`, `refused: ...` or `not finished`.
 
 A cell may cover several commands of a run, and several runs. Those with the same outcome share a statement.
+An *undoing* is the command that takes a step's command back when the step ends.
 """
 
 from collections.abc import Sequence
@@ -12,7 +13,7 @@ from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.store.summary import SCHEDULE, CommandRecord
 
-OUTCOMES = ("done", "undone")  # the aspects of these statements
+OUTCOMES = ("done", "undone")  # the aspects of these statements; `undone` means not done in time
 
 
 class _Ending(NamedTuple):
@@ -32,11 +33,12 @@ def command_statements(cell: DesignCell) -> list[Statement]:
     statements = []
     for ending in sorted(set(map(_ending, all_commands))):
         text = _outcome_text(ending, [command for command in all_commands if _ending(command) == ending])
-        # Undoings are told only from other undoings.
+        # In `3 of 20 commands`, undoings are counted only among undoings, and other commands among the others.
         peers_by_run = []
         for commands in commands_by_run:
             peers_by_run.append([command for command in commands if command.is_undoing == ending.is_undoing])
-        statements.append(Statement(text + _which(cell, ending, peers_by_run), "done" if ending.is_done else "undone"))
+        text += _which_commands(cell, ending, peers_by_run)
+        statements.append(Statement(text, "done" if ending.is_done else "undone"))
     return statements
 
 
@@ -74,24 +76,28 @@ def _lengths_text(lengths_ms: Sequence[float]) -> str:
     return f"{shortest.removesuffix(f' {unit}')} to {longest}"
 
 
-def _which(cell: DesignCell, ending: _Ending, by_run: Sequence[Sequence[CommandRecord]]) -> str:
-    """Which of a cell's commands have an ending; empty if all are, and the cell covers no other step.
+def _which_commands(cell: DesignCell, ending: _Ending, by_run: Sequence[Sequence[CommandRecord]]) -> str:
+    """The brackets that say which commands ended in this way. They depend on the runs in which any did:
 
-    Examples: ` (in 2 of 5 runs)`, ` (repair at n2)`, ` (repair at n2, in 2 of 5 runs)`, ` (3 of 20 commands)`.
+    all their commands ended so       ` (in 2 of 5 runs)`, with titles only if the cell covers other steps too
+    a few titles tell which ones did  ` (repair at n2, in 2 of 5 runs)`
+    otherwise                         ` (3 of 20 commands of 5 runs)`
+
+    The runs are left out if they are all, and so are empty brackets.
     """
     runs = [commands for commands in by_run if ending in map(_ending, commands)]
     in_runs = cell.in_runs(len(runs)).strip()
     of_those_runs = [command for commands in runs for command in commands]
-    chosen = [command for command in of_those_runs if _ending(command) == ending]
+    ended_so = [command for command in of_those_runs if _ending(command) == ending]
     others = [command for command in of_those_runs if _ending(command) != ending]
-    titles = list(dict.fromkeys(command.title for command in chosen))
+    titles = list(dict.fromkeys(command.title for command in ended_so))
     if not others:
         parts = [words.some(titles) if any(map(_has_other_steps, cell.run_cells)) else "", in_runs]
     elif len(titles) <= words.MOST_NAMED and not any(command.title in titles for command in others):
         parts = [words.some(titles), in_runs]
     else:
         of_runs = f"of {len(by_run)} runs" if len(by_run) > 1 else ""
-        parts = [words.spaced(f"{len(chosen):,} of {sum(map(len, by_run)):,} commands", of_runs)]
+        parts = [words.spaced(f"{len(ended_so):,} of {sum(map(len, by_run)):,} commands", of_runs)]
     return f" ({', '.join(filter(None, parts))})" if any(parts) else ""
 
 

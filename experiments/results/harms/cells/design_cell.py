@@ -68,6 +68,7 @@ class DesignCell:
 
     @property
     def _first_clauses(self) -> list[Harm]:
+        """The main harm of each topic: that of the users who were harmed longest."""
         return [topic_harms.harm for topic_harms in self.topics]
 
     def is_common(self, topic_harms: TopicHarms) -> bool:
@@ -76,7 +77,12 @@ class DesignCell:
 
     @property
     def example_harms(self) -> list[Harm]:
-        """For the JSON: harms as runs stored them, from the run that releases chose for each topic."""
+        """For the JSON: each topic's harms as one run stored them. Programs rely on which run that is:
+
+        a time without answers that some runs lack        the middle run by its length
+        another harm to requests, if `typical` has it     `typical`
+        any other topic                                   the middle run by its count
+        """
         harms: list[Harm] = []
         for topic_harms in self.topics:
             middle = len(topic_harms.by_run) // 2
@@ -173,15 +179,15 @@ class DesignCell:
 
     @property
     def gravity(self) -> tuple[float, ...]:
-        """A key by which worse cells sort later."""
+        """A key by which worse cells sort later: by grave harms first, and by the other parts only in a tie."""
         # A write that only some servers lack is not lost, so it does not count as grave here.
         grave_count = sum(is_grave(harm) and not harm.lacking for harm in self._first_clauses)
         topic_count = len(self.topics)
-        if self.exits:
+        if self.exits:  # they are stated like one more topic
             topic_count += 1
         commands = [command for run_cell in self.run_cells for command in run_cell.commands]
-        falls_short = self.is_untested or not all(command.is_done_in_time for command in commands)
-        return grave_count, self.typical.severity, topic_count, self.typical.outage_ms, falls_short
+        has_unfinished_step = self.is_untested or not all(command.is_done_in_time for command in commands)
+        return grave_count, self.typical.severity, topic_count, self.typical.outage_ms, has_unfinished_step
 
     @property
     def outages(self) -> list[MedianOutage]:
@@ -208,7 +214,9 @@ def _share_in_outage(failures: RunTopic, outage: RunTopic) -> float:
     """The share of a run's failures that are in its time without answers."""
     outage_users = {group for clause in outage.clauses for group in clause.users}
     in_outage = sum(harm.count for harm in failures.harms if harm.is_total and outage_users.issuperset(harm.users))
-    return in_outage / failures.total if failures.total else 1
+    if not failures.total:  # none is outside it
+        return 1
+    return in_outage / failures.total
 
 
 def at_the_start(runs: Sequence[Run]) -> DesignCell:

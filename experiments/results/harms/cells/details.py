@@ -38,6 +38,7 @@ def rare_outage(cell: DesignCell) -> list[Statement]:
     outage = cell.on("outage")
     if outage is None:
         return []
+    # Like the worst run's excess over the median, a short one is not worth a statement.
     harms = [harm for harm in outage.rare_clauses if (harm.length_ms or 0) >= WORST_EXCESS_MS]
     if not harms:
         return []
@@ -77,6 +78,7 @@ def replies(cell: DesignCell) -> list[Statement]:
     for topic_harms in cell.topics:
         harm = topic_harms.harm
         is_rare = harm.kind == "failed" and not harm.replied  # most runs got another status
+        # The failures of an outage are in the topic `failed` too, which states their reply.
         if harm.reply and topic_harms.topic != "outage" and not is_rare:
             text = cause_words.reply_text(harm, harm.reply)
             statements.append(Statement(text, "cause", note=cause_words.reply_note(harm.reply)))
@@ -116,6 +118,7 @@ def prolonged(cell: DesignCell) -> list[Statement]:
 
 
 def _prolonged_ms(run_cell: RunCell) -> float:
+    """The time in other rows for which the cell's own outage went on after its fault was healed."""
     length_ms = 0.0
     for harm in run_cell.impact.ongoing:
         if harm.topic == "outage" and harm.from_rows == run_cell.rows and harm.row not in run_cell.rows:
@@ -124,7 +127,7 @@ def _prolonged_ms(run_cell: RunCell) -> float:
 
 
 def ongoing(cell: DesignCell) -> list[Statement]:
-    """The harms that go on from earlier rows."""
+    """The harms that go on from earlier rows: `earlier outage goes on for 2 s`."""
     run_cells = [run_cell for run_cell in cell.run_cells if run_cell.ongoing]
     if not run_cells:
         return []

@@ -2,6 +2,9 @@
 
 A *total outage* is a harm in which some users got no answer at all. A cell may cover many, with overlapping users and
 times. A joined outage claims only the time in which all of its users were without answers.
+
+For example, eu has no answers from 0 to 10 s, us from 0 to 9.5 s, and ap from 0 to 2 s. The first joined outage is that
+of eu and us for 9.5 s, which is nearly all of eu's. The second is that of everyone for 2 s.
 """
 
 from collections.abc import Iterable, Sequence
@@ -13,9 +16,8 @@ from splitbrain.experiments.results.harms.measure.severity import severity
 from splitbrain.experiments.results.store.harms import Harm, SpanMs, longest_span_ms
 from splitbrain.experiments.results.store.timeline import UserGroup
 
-# Further users are added to an outage only if it keeps these shares of its whole length and of its longest span.
-SAME_TIME = 0.9
-SAME_SPAN = 0.7
+NEARLY_AS_LONG = 0.9  # a downtime with this share of another's length may be stated in its place
+KEPT_SPAN = 0.7  # further users may cut a downtime's longest span to this share of its length
 
 
 class _Downtime(NamedTuple):
@@ -34,8 +36,9 @@ def joined_outages(outages: Sequence[Harm]) -> tuple[Harm, ...]:
     if len(outages) == 1:
         return tuple(outages)
     downtimes = _downtimes(outages)
+    # Of downtimes that are about as long in all, an unbroken one is worse than one in many short spans.
     longest_ms = downtimes[0].length_ms
-    about_longest = [downtime for downtime in downtimes if downtime.length_ms >= SAME_TIME * longest_ms]
+    about_longest = [downtime for downtime in downtimes if downtime.length_ms >= NEARLY_AS_LONG * longest_ms]
     first = _with_more_users(_with_longest_span(about_longest), downtimes)
     of_other_users = [downtime for downtime in downtimes if not downtime.users <= first.users]
     if not of_other_users:
@@ -63,8 +66,8 @@ def _downtimes(outages: Sequence[Harm]) -> list[_Downtime]:
 
 def _with_more_users(downtime: _Downtime, others: Sequence[_Downtime]) -> _Downtime:
     """A downtime with all other users who share nearly all of it, shortened to the time that they share."""
-    least_length_ms = SAME_TIME * downtime.length_ms
-    least_span_ms = SAME_SPAN * longest_span_ms(downtime.spans_ms)
+    least_length_ms = NEARLY_AS_LONG * downtime.length_ms
+    least_span_ms = KEPT_SPAN * longest_span_ms(downtime.spans_ms)
     widest = downtime
     for other in others:
         shared = _Downtime(widest.users | other.users, _overlaps(widest.spans_ms, other.spans_ms))
@@ -89,7 +92,7 @@ def _as_harm(downtime: _Downtime, all_outages: Sequence[Harm]) -> Harm:
     for outage in outages:
         if outage.lasts_to_end:
             unrecovered_users.update(outage.users)
-        for group in outage.users:
+        for group in outage.users:  # only their sum is stored, so each group gets an equal part
             traffic_shares[group] = outage.traffic_share / len(outage.users)
     worst = max(outages, key=lambda outage: (outage.count > 0, severity(outage)))
     return replace(

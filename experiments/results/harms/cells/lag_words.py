@@ -1,4 +1,8 @@
-"""The words on the machine's lag. A screen has them once, below its table."""
+"""The words on the machine's lag. A screen has them once, below its table.
+
+*Lag* is the delay that a busy machine adds to a run in real time. It *leaves a number open* if the value without that
+lag is known only as a wide range.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -6,16 +10,17 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.store.lag import has_lag, has_large_lag, lag_range
 from splitbrain.experiments.results.store.summary import Summary
 
+# The metrics that a screen shows for a design without faults.
 USUAL_NUMBERS = ("availability", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
 MOST_WITH_RANGES = 2  # designs; more are only counted
 
 
 def lag_line(summaries: Sequence[Summary], by_design: Mapping[str, Sequence[Summary]]) -> str:
-    """`The machine was late from 5 to 6 s. Its lag leaves open latency p99 (under 171 ms).`; empty without such lag.
+    """`The machine was late at 5 s. Its lag leaves open latency p99 (under 171 ms).`; empty without such lag.
 
     Args:
         summaries: all runs of the table.
-        by_design: those whose usual numbers stand in or below it.
+        by_design: each design's runs from which the screen takes the `USUAL_NUMBERS`.
     """
     if not any(map(has_lag, summaries)):
         return ""
@@ -43,8 +48,8 @@ def _left_open(by_design: Mapping[str, Sequence[Summary]]) -> Iterator[str]:
     for name in USUAL_NUMBERS:
         texts = []
         for design, summaries in by_design.items():
-            if (ends := lag_range(name, summaries)) and ends.is_open:
-                texts.append(f"{design} {ends.text}" if len(by_design) > 1 else ends.text)
+            if (bounds := lag_range(name, summaries)) and bounds.is_open:
+                texts.append(f"{design} {bounds.text}" if len(by_design) > 1 else bounds.text)
         if len(texts) > MOST_WITH_RANGES:
             yield f"{title_of(name)} ({len(texts)} designs)"
         elif texts:

@@ -1,4 +1,8 @@
-"""Matches the steps of several runs, whose schedules may differ, so that a row has the same step in each."""
+"""Matches the steps of several runs, whose schedules may differ, so that a row has the same step in each.
+
+For example, one design has the steps `kill` and `partition`, and another `kill`, `pause` and `partition`. The table has
+three rows, and only the second design is in that of `pause`. A step's *key* identifies it within its schedule.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from math import inf
@@ -41,14 +45,14 @@ class RunRow(NamedTuple):
 
 Match: TypeAlias = dict[int, RunRow]  # by the index of the run; some runs may be missing
 
-# What two rows may have in common, the surest first. By the last, one design's crash meets another's pause.
+# What two rows may have in common, the surest first. Each is tried on all rows of a run before the next.
 _LIKENESSES: tuple[Callable[[RunRow], object], ...] = (
-    lambda row: (row.schedule, row.keys),
+    lambda row: (row.schedule, row.keys),  # the same steps of the same schedule, as in two seeds
     lambda row: (row.written, row.begin_s),
     lambda row: row.written,
     lambda row: (row.names, row.begin_s),
     lambda row: row.names,
-    lambda row: row.begin_s,
+    lambda row: row.begin_s,  # one design's crash stands beside another's pause
 )
 
 
@@ -80,10 +84,11 @@ def _match_for(
     """The first match that has a row like this one, and none of its run yet."""
     wanted = likeness(row)
     for match in matches:
-        if run_index in match or all(likeness(other) != wanted for other in match.values()):
+        if run_index in match or not any(likeness(other) == wanted for other in match.values()):
             continue
         # Different steps of one schedule never match, however alike they are.
-        if all(other.keys & row.keys or other.schedule != row.schedule for other in match.values()):
+        of_same_schedule = [other for other in match.values() if other.schedule == row.schedule]
+        if all(other.keys & row.keys for other in of_same_schedule):
             return match
     return None
 
@@ -96,9 +101,10 @@ def _rows_of(run: Run) -> list[RunRow]:
     rows = [RunRow(run, number, row, [], schedule) for number, row in enumerate(stored, 1)]
     for record in summary.steps_called_untested:
         step = _step_of(record, plan.chaos)
+        # A row that stands for all steps of one name has that name as its key.
         row = next((row for row in rows if row.keys & {step.key, step.name}), None)
         if row is None:
-            begin_ms = inf if record.at_ns is None else record.at_ns / 1e6
+            begin_ms = inf if record.at_ns is None else record.at_ns / 1e6  # without a time, it comes last
             row = RunRow(run, NO_ROW, StepRow(steps=(step,), begin_ms=begin_ms), [], schedule)
             rows.append(row)
         row.untested.append(record)

@@ -4,8 +4,10 @@ Each number is computed for each run, and the cell states its median over the ru
 the cell says so: `in 2 of 5 runs`. So counts add up within a run, but need not in a cell.
 
 Words have no median. One such as `throughout` stands if at least half of those runs have it. Names, such as the users
-and the cause, are those of an *example*: the middle one of the runs that name the commonest users. A time without
-answers prefers the users whose own median it is. If other runs name other regions, so does the cell: `in eu or us`.
+and the cause, are those of one run, the *example*. If other runs name other regions, so does the cell: `in eu or us`.
+
+For example, four runs have `no answers in eu for 2 s`, `in eu for 9 s`, `in us for 3 s` and no harm. Their cell says
+`no answers in eu or us for 3 s in 3 of 4 runs`.
 """
 
 from collections import Counter
@@ -105,9 +107,10 @@ def median_topic(by_run: Sequence[RunTopic], all_runs: int) -> TopicHarms:
     clauses = [median_harm(first_clauses)]
 
     second_clauses = [clause for in_run in by_run if (clause := _on_further_users(in_run, example.harm))]
+    # The cell does not say how many runs have the second clause, so the others count with 0 in its medians.
     unharmed_runs = len(by_run) - len(second_clauses)
     rare_clauses = []
-    if unharmed_runs > len(second_clauses):  # their median is 0
+    if unharmed_runs > len(second_clauses):  # the medians would be 0
         rare_clauses = second_clauses
     else:
         clauses.append(median_harm(second_clauses, unharmed_runs))
@@ -120,25 +123,30 @@ def _on_further_users(in_run: RunTopic, example: Harm) -> Harm | None:
     first, *others = in_run.clauses
     if in_run.topic != "outage":  # its clauses share no request, and the first one is counted already
         return next(iter(others), None)
+    # A first clause in other regions is stated already, by `in eu or us`. One with more users is not.
     clauses = others if _is_elsewhere(first, example) else in_run.clauses
     return next((clause for clause in clauses if not set(clause.users) <= set(example.users)), None)
 
 
 def example_index(harms: Sequence[Harm]) -> int:
-    """Which run's harm lends its names to the medians."""
+    """Which run's harm lends its names to the medians: the middle one of those with the commonest users."""
     if harms[0].kind in GRAVE:  # its phrase names no users
         ranked = sorted(harms, key=lambda harm: harm.count)
     else:
-        runs_by_users = Counter(harm.users for harm in harms)
-        fitting = [users for users in runs_by_users if _have_median_outage(users, harms)] or list(runs_by_users)
-        most_runs = max(runs_by_users[users] for users in fitting)
-        commonest = [harm for harm in harms if harm.users in fitting and runs_by_users[harm.users] == most_runs]
+        candidates = [harm for harm in harms if _have_median_outage(harm.users, harms)] or harms
+        runs_by_users = Counter(harm.users for harm in candidates)
+        most_runs = max(runs_by_users.values())
+        commonest = [harm for harm in candidates if runs_by_users[harm.users] == most_runs]
         ranked = sorted(commonest, key=lambda harm: (harm.length_ms or 0, harm.count))
     return harms.index(ranked[len(ranked) // 2])
 
 
 def _have_median_outage(users: Sequence[UserGroup], harms: Sequence[Harm]) -> bool:
-    """Whether these are times without answers whose median holds for some users, although a run may spare them."""
+    """Whether the harms are times without answers, and their median length is also that of these users.
+
+    With 2 s for everyone, 5 s for eu and 9 s for everyone, the median is 5 s. So is that of eu (2, 5, 9), but not that
+    of everyone (2, 0, 9). The cell therefore names eu, although more runs name everyone.
+    """
     if not all(harm.is_total for harm in harms):
         return False
     median_ms = median(harm.length_ms or 0 for harm in harms)
@@ -157,7 +165,7 @@ def median_harm(harms: Sequence[Harm], unharmed_runs: int = 0) -> Harm:
     medians = replace(
         example,
         count=median_count(counts),
-        refused=median_count(counts) if example.slot == "refused" else 0,
+        refused=median_count(counts) if example.slot == "refused" else 0,  # so it keeps its slot
         waited=median_count([harm.waited for harm in harms] + zeros),
         replied=median_count([_replied_like(example, harm) for harm in harms] + zeros),
         length_ms=_median_of_known([*(harm.length_ms for harm in harms), *zeros]),
@@ -168,10 +176,10 @@ def median_harm(harms: Sequence[Harm], unharmed_runs: int = 0) -> Harm:
         longest_wait_ms=_median_of_known(harm.longest_wait_ms for harm in harms),
         usual_wait_ms=_median_of_known(harm.usual_wait_ms for harm in harms),
         is_lower_bound=spread is not None and spread.median_is_bound,
-        is_throughout=_in_half(harm.is_throughout for harm in harms),
-        is_after_heal=_in_half(harm.is_after_heal for harm in harms),
-        follows_heal=_in_half(harm.follows_heal for harm in harms),
-        lasts_to_end=_in_half(harm.lasts_to_end for harm in harms),
+        is_throughout=_is_common(harm.is_throughout for harm in harms),
+        is_after_heal=_is_common(harm.is_after_heal for harm in harms),
+        follows_heal=_is_common(harm.follows_heal for harm in harms),
+        lasts_to_end=_is_common(harm.lasts_to_end for harm in harms),
     )
     if example.throughput_ops_s is not None:  # an open loop has none, even if other runs name a closed one
         medians = replace(
@@ -220,7 +228,7 @@ def _joined(outages: Sequence[Outage]) -> Outage:
             later,
             spans_ms=joined.spans_ms + later.spans_ms,
             length_ms=joined.length_ms + later.length_ms,
-            is_failover=False,
+            is_failover=False,  # a failover has only one span
             stalled_leaders=tuple(dict.fromkeys(joined.stalled_leaders + later.stalled_leaders)),
             is_of_some_keys=joined.is_of_some_keys or later.is_of_some_keys,
         )
@@ -230,11 +238,11 @@ def _joined(outages: Sequence[Outage]) -> Outage:
 def _median_outage(outages: Sequence[Outage]) -> MedianOutage:
     """The medians of an outage of the cluster, over the runs that have it."""
     example = sorted(outages, key=lambda outage: outage.length_ms)[len(outages) // 2]
-    lasts_to_end = _in_half(outage.lasts_to_end for outage in outages)
+    lasts_to_end = _is_common(outage.lasts_to_end for outage in outages)
     medians = replace(
         example,
         length_ms=median(outage.length_ms for outage in outages),
-        is_failover=_in_half(outage.is_failover for outage in outages) and not lasts_to_end,
+        is_failover=_is_common(outage.is_failover for outage in outages) and not lasts_to_end,
         lasts_to_end=lasts_to_end,
     )
     bursts = median_count(outage.bursts for outage in outages)
@@ -254,8 +262,8 @@ def median_ongoing(run_cells: Sequence[RunCell]) -> dict[int, list[Ongoing]]:
             example,
             length_ms=median(harm.length_ms for harm in harms),
             prolonged_ms=median(harm.prolonged_ms for harm in harms),
-            is_milder=_in_half(harm.is_milder for harm in harms),
-            is_over=_in_half(harm.is_over for harm in harms),
+            is_milder=_is_common(harm.is_milder for harm in harms),
+            is_over=_is_common(harm.is_over for harm in harms),
         )
         medians_by_runs.setdefault(len(harms), []).append(medians)
     return medians_by_runs
@@ -282,7 +290,7 @@ def _median_of_known(values: Iterable[float | None]) -> float | None:
     return median(known) if known else None
 
 
-def _in_half(holds_by_run: Iterable[bool]) -> bool:
+def _is_common(holds_by_run: Iterable[bool]) -> bool:
     """Whether something holds in at least half of the runs."""
     holds = list(holds_by_run)
     return 2 * holds.count(True) >= len(holds)

@@ -8,6 +8,7 @@ A harm's `slot` is its `kind`, except that refusals, which are of the kind `fail
 """
 
 from collections.abc import Collection, Sequence
+from typing import NamedTuple
 
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
@@ -42,18 +43,30 @@ from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.plurals import counted
 
 READS = "reads"
-# For a harm that began in an earlier row: its noun, and the verbs for going on and for ending.
-GOES_ON: dict[Topic, tuple[str, str, str]] = {
-    "outage": ("outage", "goes on", "ends"),
-    "failed": ("failures", "go on", "end"),
-    "refused": ("refusals", "go on", "end"),
-    "stale": ("stale reads", "go on", "end"),
-    "slow": ("slowdown", "goes on", "ends"),
+
+
+class _OngoingWords(NamedTuple):
+    """The words for a harm that began in an earlier row."""
+
+    noun: str
+    goes_on: str
+    ends: str
+
+
+GOES_ON: dict[Topic, _OngoingWords] = {
+    "outage": _OngoingWords("outage", "goes on", "ends"),
+    "failed": _OngoingWords("failures", "go on", "end"),
+    "refused": _OngoingWords("refusals", "go on", "end"),
+    "stale": _OngoingWords("stale reads", "go on", "end"),
+    "slow": _OngoingWords("slowdown", "goes on", "ends"),
 }
 
 
 class Wording:
-    """Makes the phrases for the harms of one cell."""
+    """Makes the phrases for the harms of one cell.
+
+    `outages` and `summed` word a whole topic, `single` one harm, and `caption` a topic in short.
+    """
 
     def __init__(self, everyone: Collection[UserGroup], *, is_usual: bool = False, has_one_row: bool = True) -> None:
         """
@@ -85,7 +98,7 @@ class Wording:
         return f"no answers {self.whom(harm).as_receivers or 'for everyone'} {self._outage_time(harm)}"
 
     def summed(self, topic_harms: TopicHarms) -> str:
-        """The phrase for all harms of one kind, which its clauses sum up.
+        """The phrase for a topic other than the time without answers, which its clauses sum up.
 
         Some need nothing after their clauses: `2 requests fail`, `98% of reads stale throughout`.
         """
@@ -114,7 +127,9 @@ class Wording:
         """
         first, *others = harms
         text = self._clause(first)
-        if names_everyone and not any(self.whom(first)) and first.share != 1 and not is_stated_as_count(first):
+        hits_everyone = self.whom(first) == Whom(requests="", where="")
+        states_percentage = first.share != 1 and not is_stated_as_count(first)
+        if names_everyone and hits_everyone and states_percentage:
             text = spaced(_share_text(first), "of all requests", _verb(first), self.time(first))
         return ", and ".join([text, *map(self._later_clause, others)])
 
@@ -264,7 +279,7 @@ class Wording:
             subject = spaced(_share_text(harm), requests)
         verb = _verb(harm)
         text = spaced(subject, where, verb) if harm.kind == "failed" else spaced(subject, verb, where)
-        if harm.count < FEW:
+        if harm.count < FEW:  # the time between so few requests would mean little
             return text
         return f"{text} {when}"
 

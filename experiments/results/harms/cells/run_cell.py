@@ -23,7 +23,7 @@ from splitbrain.experiments.results.store.harms import (
 )
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects, StepRecord, Summary
 
-MOST_CLAUSES = 2  # of a phrase
+MOST_CLAUSES = 2  # a phrase has one for the users who were harmed longest, and one for any others
 
 
 class RunCell(NamedTuple):
@@ -74,7 +74,7 @@ class RunCell(NamedTuple):
         row_by_place: dict[str, int | None] = {}
         covered = []
         for command in commands:
-            # A row lists only its first faults. A later one is in the row of its step's turn before.
+            # A row lists only the first faults of a step that repeats. A later one takes the row of the one before.
             row_by_place[command.place] = row_by_label.get(command.label, row_by_place.get(command.place))
             if row_by_place[command.place] in self.rows:
                 covered.append(command)
@@ -93,7 +93,7 @@ class RunCell(NamedTuple):
 
     @property
     def outage(self) -> Outage | None:
-        """The longest outage. Of two as long, a lack of a leader yields, since it follows from a lack of servers."""
+        """The longest outage. In a tie, `no_leader` loses, since it follows from the lack of servers."""
         return max(self.outages, key=lambda outage: (round(outage.length_ms), outage.kind != "no_leader"), default=None)
 
     @property
@@ -123,19 +123,22 @@ class RunTopic(NamedTuple):
 
 
 def identity(harm: Harm) -> Hashable:
-    """What the harms of one phrase have in common."""
+    """What the harms of one phrase have in common. Each check, and each sort of lost item, has its own phrase."""
     return harm.slot, harm.check, harm.item, bool(harm.lacking), harm.is_overwritten, harm.is_unknown
 
 
 def topics_of(run_cell: RunCell) -> dict[Hashable, RunTopic]:
-    """The topics of a run, each by a key that the same topic has in other runs."""
+    """The topics of a run, each by a key that the same topic has in other runs.
+
+    A topic's clauses are the run's stored `sums` of it. If there are none, they are its worst harms.
+    """
     worst_first = sorted(run_cell.harms, key=lambda harm: (-severity(harm), -harm.count))
     topics: dict[Hashable, RunTopic] = {}
 
     outages = tuple(harm for harm in worst_first if harm.is_total and harm.slot != "refused")
-    pauses = [harm for harm in run_cell.sums if harm.is_total]  # times without answers that span several harms
-    if outages or pauses:
-        topics["outage"] = RunTopic("outage", outages, joined_outages([*outages, *pauses]), run_cell)
+    summed_outages = [harm for harm in run_cell.sums if harm.is_total]  # each spans several harms
+    if outages or summed_outages:
+        topics["outage"] = RunTopic("outage", outages, joined_outages([*outages, *summed_outages]), run_cell)
 
     counted = [harm for harm in worst_first if _is_counted(harm)]
     sums = [harm for harm in run_cell.sums if not harm.is_total]
@@ -149,7 +152,8 @@ def topics_of(run_cell: RunCell) -> dict[Hashable, RunTopic]:
 def _is_counted(harm: Harm) -> bool:
     """Whether a harm counts towards the topic of its kind.
 
-    Two sorts of slowness don't: a sum states a closed loop's lost throughput, and an outage those who waited it out.
+    Two sorts of slow harm don't. One without slow requests only cost throughput, which a sum states. A total one is a
+    time without answers whose requests all waited, which the topic `outage` states.
     """
     if harm.kind != "slow":
         return True

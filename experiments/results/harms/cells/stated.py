@@ -9,16 +9,22 @@ from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
 
 NEARLY_ALL = 0.95  # a part with this share of a time is not stated apart from the whole
 FAR_LONGER = 8  # a longest latency of so many times the median would mislead alone, so the median is stated too
-WORST_FACTOR = 1.5  # the worst run's loss or time without answers is stated if it is so many times the median
-WORST_EXCESS_MS = 500  # a time must also be so much longer
+
+# How far the worst run must exceed the median to be stated beside it.
+WORST_FACTOR = 1.5  # for a loss or a time without answers
+WORST_EXCESS_MS = 500  # a time must also be so much longer, since short ones vary much by chance
+WORST_FAILURES_FACTOR = 2  # failures must also be `FEW` more than that: beside a median of 10, at least 25
 
 
 def has_less_throughput(harm: Harm) -> bool:
     """Whether a harm cost a closed loop so much throughput that its phrase states the rates."""
-    return (harm.throughput_ops_s or 0) < LESS_THROUGHPUT * (harm.usual_throughput_ops_s or 0)
+    if harm.usual_throughput_ops_s is None:  # an open loop
+        return False
+    return (harm.throughput_ops_s or 0) < LESS_THROUGHPUT * harm.usual_throughput_ops_s
 
 
 def is_about_throughput(harm: Harm) -> bool:
+    """Whether a cell's clause states the rates in place of the requests. One on failures never does."""
     return harm.kind == "slow" and has_less_throughput(harm)
 
 
@@ -59,7 +65,7 @@ def worst_outage(outage: TopicHarms) -> Harm | None:
 def worst_failures(failures: TopicHarms) -> int | None:
     """The failed requests of the worst run, if they are far more than the median."""
     most_failed = max(in_run.total for in_run in failures.by_run)
-    return most_failed if most_failed >= 2 * failures.total + FEW else None
+    return most_failed if most_failed >= WORST_FAILURES_FACTOR * failures.total + FEW else None
 
 
 def worst_losses(topics: Iterable[TopicHarms]) -> Iterator[RunTopic]:

@@ -20,7 +20,7 @@ Aspect: TypeAlias = (
         "waits",  # the latency without faults: `answers in 2 ms`
         "throughput",  # likewise: `throughput 96/s`
         "done",  # of an operator's command: `done after 0.5 s`
-        "undone",  # likewise: `not finished`
+        "undone",  # of a command that was not done in time: `not finished`
     ]
 )
 
@@ -31,4 +31,4 @@ class Statement(NamedTuple):
     note: str = ""  # for a footnote
     users: tuple[UserGroup, ...] = ()  # the harmed users, if it states a harm
     caption: str = ""  # the text in short, for beside a small chart; checks, losses and causes have none
-    has_column: bool = False  # a block shows its facts in columns; it repeats any other statement below them
+    has_column: bool = False  # a block (`blocks/`) has its numbers in columns, and so leaves out its text

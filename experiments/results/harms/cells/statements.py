@@ -29,7 +29,7 @@ from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.text.plurals import counted
 
 NOT_TESTED = "not tested"
-TIMED_OUT = "timed-out"
+TIMED_OUT = "timed-out"  # the error of a request without an answer
 LONGEST_CAUSE = 26  # characters; a longer cause becomes a footnote
 
 
@@ -85,7 +85,8 @@ def _one_for_each_topic(cell: DesignCell) -> Iterator[_StatedHarm]:
         harm = topic_harms.harm
         if topic_harms.topic == "outage" and cell.absorbed_failures:
             text += f" ({_absorbed_count_text(cell, topic_harms, cell.absorbed_failures)})"
-            harm = replace(harm, kind="failed")  # its kind is `slow` if its own requests only waited
+            # The statement now counts failures, so it gets their aspect even if the outage's requests only waited.
+            harm = replace(harm, kind="failed")
         caption = caption_of(cell, topic_harms)
         yield _stated(harm, text, caption=caption, topic_harms=None if harm.is_unknown else topic_harms)
 
@@ -121,6 +122,7 @@ def _one_for_each_harm(cell: DesignCell) -> Iterator[_StatedHarm]:
 
 
 def _stated(harm: Harm, text: str, *, caption: str = "", topic_harms: TopicHarms | None = None) -> _StatedHarm:
+    """A harm's statement with this text. A check that fails unexpectedly has its anomaly as the note."""
     note = "" if harm.is_expected else harm.anomaly
     if harm.is_unknown:
         statement = Statement(text, "unknown", note, harm.users, caption)
@@ -134,33 +136,40 @@ def _with_causes(
 ) -> Iterator[Statement]:
     """The statements of some harms, each followed by its cause. A cause is stated once, whichever servers it names.
 
-    The cluster's `outages` are stated later, with their lengths. Only the `covering` ones follow their topic here.
+    The cluster's `outages` are stated later, with their lengths. Only the `covering` ones, which last for most of a
+    topic's time and so need no length, follow that topic here.
     """
     stated_causes = {without_names(outage.cause) for outage in outages}
-    for statement, harm, topic_harms in harms:
+    for stated in harms:
+        statement, harm, topic_harms = stated
         cause = without_names(harm.cause) if harm.cause else None
         cause_text = _cause_text(harm, is_beside_outage=bool(outages))
-        # An outage that explains little of the harm is left to its own row, which states its length.
-        if topic_harms:
-            is_brief = is_brief_outage(topic_harms.example.harm, topic_harms.example.run_cell)
+        if cause and cause_text and cause not in stated_causes and not _has_brief_outage(cell, stated):
+            stated_causes.add(cause)
+            yield from _with_cause(cell, stated, cause_text)
         else:
-            is_brief = is_brief_outage(harm, cell.typical)
-        if cause is None or not cause_text or cause in stated_causes or is_brief:
             yield statement
             if topic_harms and topic_harms.topic in covering:
                 yield _outage_statement(cell, covering[topic_harms.topic], has_length=False)
-            continue
 
-        stated_causes.add(cause)
-        extent = extent_of(topic_harms) if topic_harms else Extent(harm.cause_share)
-        with_extent = cause_words.with_share(cause_text, extent.share)
-        if extent.rare_runs is not None:
-            with_extent += cell.in_runs(extent.rare_runs)
-        if len(cause_text) > LONGEST_CAUSE:
-            yield statement._replace(note=with_extent)  # only checks have another note, and they have no cause
-        else:
-            yield statement
-            yield Statement(with_extent, "cause")
+
+def _has_brief_outage(cell: DesignCell, stated: _StatedHarm) -> bool:
+    """Whether a harm's cause is an outage that explains little of it. That is left to its own row, with its length."""
+    if stated.topic_harms:
+        example = stated.topic_harms.example
+        return is_brief_outage(example.harm, example.run_cell)
+    return is_brief_outage(stated.harm, cell.typical)
+
+
+def _with_cause(cell: DesignCell, stated: _StatedHarm, cause_text: str) -> list[Statement]:
+    """A harm's statement, and its cause with its extent: as a second statement, or as a footnote if it is long."""
+    extent = extent_of(stated.topic_harms) if stated.topic_harms else Extent(stated.harm.cause_share)
+    with_extent = cause_words.with_share(cause_text, extent.share)
+    if extent.rare_runs is not None:
+        with_extent += cell.in_runs(extent.rare_runs)
+    if len(cause_text) > LONGEST_CAUSE:
+        return [stated.statement._replace(note=with_extent)]  # only checks have another note, and they have no cause
+    return [stated.statement, Statement(with_extent, "cause")]
 
 
 def _cause_text(harm: Harm, *, is_beside_outage: bool) -> str:

@@ -1,4 +1,7 @@
-"""Short names for some of a workload's users."""
+"""Short names for some of a workload's users: by the *function* that they call, such as `write`, and by their region.
+
+A *place* is a region, such as `eu-west-1`, or one of its zones, such as `eu-west-1a`.
+"""
 
 from collections.abc import Collection
 
@@ -6,7 +9,7 @@ from splitbrain.cluster.models.latency import without_zone
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 
-LONGEST_LIST = 26  # characters
+LONGEST_LIST = 26  # characters; of a longer list of regions, only the first is named
 # These names are nouns too, and so have a plural.
 PLAIN_FUNCTIONS = {"read", "write", "get", "put", "delete", "add", "append", "transfer", "send"}
 
@@ -44,25 +47,25 @@ def users_text(some: Collection[UserGroup], everyone: Collection[UserGroup]) -> 
     return "; ".join(texts)
 
 
-def _regions_text(some: list[str], every: set[str]) -> str:
+def _regions_text(some: list[str], all_places: set[str]) -> str:
     """`eu, us`, `all but ap`, or `eu-west-1 and 4 more` if both are too long; empty for all regions."""
-    rest = sorted(every.difference(some))
+    rest = sorted(all_places.difference(some))
     if not rest:
         return ""
     if len(some) == 1:
         return some[0]
-    text = min(short_regions(some, every), f"all but {short_regions(rest, every)}", key=len)
+    text = min(short_regions(some, all_places), f"all but {short_regions(rest, all_places)}", key=len)
     return text if len(text) <= LONGEST_LIST else f"{some[0]} and {len(some) - 1} more"
 
 
-def short_regions(places: Collection[str], every: set[str]) -> str:
-    """`eu, us`. All the zones of a region go by its name."""
-    regions = {without_zone(place) for place in every}
-    partly_named = {without_zone(place) for place in every.difference(places)}
+def short_regions(places: Collection[str], all_places: set[str]) -> str:
+    """Some of `all_places` in short: `eu, us`. If they include all zones of a region, it is named in their place."""
+    regions = {without_zone(place) for place in all_places}
+    partly_named = {without_zone(place) for place in all_places.difference(places)}
     names = []
     for place in sorted(places):
         region = without_zone(place)
-        names.append(short_region(place, every) if region in partly_named else short_region(region, regions))
+        names.append(short_region(place, all_places) if region in partly_named else short_region(region, regions))
     return ", ".join(dict.fromkeys(names))
 
 

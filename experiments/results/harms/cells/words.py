@@ -15,7 +15,7 @@ from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.short_amounts import digits, short_amount
 
-FEW = 5  # a phrase only counts fewer requests than this, since their share or length would mean little
+FEW = 5  # of fewer requests, a phrase gives only the count, since their share or length would mean little
 APART = 1.5  # if one latency is so many times another, a phrase gives both
 MOST_NAMED = 3  # a longer list of names is cut short
 
@@ -139,13 +139,16 @@ def whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun:
 def or_elsewhere(named: Whom, others: Iterable[Collection[UserGroup]], everyone: Collection[UserGroup]) -> Whom:
     """Some users, and the regions that other seeds have in their place: `in eu or us`."""
     regions = sorted({_which_regions(users, everyone) for users in others} - {""})
-    if len(regions) >= MOST_NAMED:
+    if len(regions) >= MOST_NAMED:  # with those of `named`, they are too many
         regions = ["elsewhere"]
     return named._replace(where=spaced(named.where, *(f"or {name}" for name in regions)))
 
 
 def short_whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun: str = "requests") -> str:
-    """Some users in the fewest words: `eu writes`, `reports`. The name never ends in `noun`, which is as in `whom`."""
+    """Some users in the fewest words: `eu writes`, `reports`.
+
+    A patchwork is named as by `whom`, except that a last part without a region goes without `noun`.
+    """
     if not is_patchwork(users, everyone):
         return spaced(_which_regions(users, everyone), _which_requests(users, everyone, noun=""))
     parts = simple_parts(users, everyone)
@@ -229,8 +232,8 @@ def usual_wait_texts(impact: Impact) -> list[str]:
         return []
     fastest_ms = [min(waits_ms[group] for group in users) for users in users_by_name.values()]
     slowest_ms = [max(waits_ms[group] for group in users) for users in users_by_name.values()]
-    kinds_differ = are_apart(fastest_ms) or are_apart(slowest_ms)
-    if kinds_differ and len(users_by_name) <= MOST_NAMED:
+    have_different_latencies = are_apart(fastest_ms) or are_apart(slowest_ms)
+    if have_different_latencies and len(users_by_name) <= MOST_NAMED:
         return [f"{name} in {usual_range_text(impact, users)}" for name, users in users_by_name.items()]
     return [f"answers in {usual_range_text(impact, waits_ms)}"]
 
