@@ -1,6 +1,7 @@
 """Shortens a long table of harms, in which each failure has a row for each *place*, such as a region, that it hit.
 
 Places with about the same harm share a line, and places without harm move into a sentence below the table.
+For example, `eu down 10 s` at eu and `us down 9 s` at us are alike, but `us down 5 s` at us is not.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -13,7 +14,7 @@ from splitbrain.experiments.results.harms.cells.medians import TopicHarms, media
 from splitbrain.experiments.results.harms.measure.severity import GRAVE
 from splitbrain.experiments.results.harms.table.harm_table import NO_HARM, HarmCell, HarmRow, HarmTable
 
-ALIKE = 0.2  # the relative difference up to which two values are close
+CLOSE = 0.2  # two values are close if they differ by at most this share of the larger
 NOT_DRAWN = (*GRAVE, "exit", "unknown", "untested")  # the aspects that no strip shows
 
 
@@ -21,7 +22,7 @@ def joined_places(rows: Sequence[HarmRow]) -> Iterator[HarmRow]:
     """Alike places of a failure share the line of the first, which names the others: `at us; eu alike`."""
     for _, rows_of_failure in groupby(rows, lambda row: (row.names, row.titles)):
         alike_sets = _alike_sets(rows_of_failure)
-        for first, *others in sorted(alike_sets, key=len):
+        for first, *others in sorted(alike_sets, key=len):  # the exceptions come first
             if not others:
                 yield first
             elif len(alike_sets) == 1 and not first.is_sampled:
@@ -62,19 +63,21 @@ def without_harmless_places(table: HarmTable) -> HarmTable:
 def _are_alike(row: HarmRow, other_row: HarmRow) -> bool:
     """Whether each design has the same kinds of harm at both places, and captions with close values."""
     for cell, other_cell in zip(row.cells, other_row.cells, strict=True):
-        if _kinds(cell) != _kinds(other_cell):
+        if _statements_without_values(cell) != _statements_without_values(other_cell):
             return False
         topics = captioned(cell.design_cell) if cell.design_cell else []
         other_topics = captioned(other_cell.design_cell) if other_cell.design_cell else []
         if len(topics) != len(other_topics):
             return False
         for topic_harms, other in zip(topics, other_topics, strict=True):
-            if _form(topic_harms, row) != _form(other, other_row) or not _have_close_values(topic_harms, other):
+            if _caption_without_values(topic_harms, row) != _caption_without_values(other, other_row):
+                return False
+            if not _have_close_values(topic_harms, other):
                 return False
     return True
 
 
-def _kinds(cell: HarmCell) -> list[object]:
+def _statements_without_values(cell: HarmCell) -> list[object]:
     """What a cell says, without the values that a strip shows. What no strip shows must agree word for word."""
     return [
         statement.text if statement.aspect in (*NOT_DRAWN, *OUTCOMES) else (statement.aspect, statement.note)
@@ -83,21 +86,23 @@ def _kinds(cell: HarmCell) -> list[object]:
 
 
 def _have_close_values(topic_harms: TopicHarms, other: TopicHarms) -> bool:
-    pairs = zip(_values(topic_harms), _values(other), strict=True)
-    return all(isclose(value, other_value, rel_tol=ALIKE) for value, other_value in pairs)
+    pairs = zip(_caption_values(topic_harms), _caption_values(other), strict=True)
+    return all(isclose(value, other_value, rel_tol=CLOSE) for value, other_value in pairs)
 
 
-def _form(topic_harms: TopicHarms, row: HarmRow) -> object:
-    """A caption without its values. The users at one place correspond to those at another."""
+def _caption_without_values(topic_harms: TopicHarms, row: HarmRow) -> object:
+    """What a caption says apart from its numbers, as a value to compare."""
     harm = topic_harms.harm
     is_local = all(group.region in row.places for group in harm.users)
-    users = {group._replace(region="") if is_local else group for group in harm.users}
+    users = set(harm.users)
+    if is_local:  # without their regions, the writers in eu at eu equal those in us at us
+        users = {group._replace(region="") for group in users}
     cause_kind = harm.cause.kind if harm.cause else None
     runs = "all" if topic_harms.is_in_all_runs else topic_harms.runs
     return harm.slot, harm.is_total, harm.lasts_to_end, cause_kind, users, runs
 
 
-def _values(topic_harms: TopicHarms) -> tuple[float, ...]:
+def _caption_values(topic_harms: TopicHarms) -> tuple[float, ...]:
     """A caption's numbers. Its count is a share of all such harm in its cell, since places differ in their traffic."""
     harm = topic_harms.harm
     counts_by_run = []

@@ -52,9 +52,10 @@ def start_row(designs: Sequence[DesignCell], *, lists_each_harm: bool = False) -
 def cell_of(
     design_cell: DesignCell | None, usual: DesignCell, *, lists_each_harm: bool = False, why_not: str = ""
 ) -> HarmCell:
-    """The cell of a design under a failure. If it states no harm to users, it says `no harm` or the like.
+    """The cell of a design under a scenario: `not run` if `design_cell` is None, or else as `cell_under_failure`.
 
     Args:
+        usual: the same design without faults.
         lists_each_harm: the cell has a statement for each harm, not for each topic.
         why_not: the reason for which it did not run, unless the design only lacks the place.
     """
@@ -69,16 +70,20 @@ def cell_of(
 def cell_under_failure(
     design_cell: DesignCell, usual: DesignCell, *, lists_each_harm: bool, may_have_grave_harm: bool
 ) -> HarmCell:
-    """The cell of a design that ran. `may_have_grave_harm` keeps it from saying that there was no harm."""
+    """The cell of a design that ran. If it states no harm to users, it says `no harm` or the like.
+
+    With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states. The cell
+    then says `answers as usual` in place of `no harm`.
+    """
     statements = statements_of(design_cell, lists_each_harm=lists_each_harm)
-    if _lacks_word_on_users(design_cell, statements):
-        opening = _instead_of_harm(design_cell, usual, may_have_grave_harm=may_have_grave_harm)
+    if _says_nothing_of_users(design_cell, statements):
+        opening = _no_harm_statement(design_cell, usual, may_have_grave_harm=may_have_grave_harm)
         if opening:
             statements.insert(0, opening)
     return HarmCell(design_cell, (*command_statements(design_cell), *without_repeated_refusal(statements, design_cell)))
 
 
-def _lacks_word_on_users(design_cell: DesignCell, statements: Sequence[Statement]) -> bool:
+def _says_nothing_of_users(design_cell: DesignCell, statements: Sequence[Statement]) -> bool:
     """Whether a cell's statements leave open how the failure affected users."""
     if not statements:
         return True
@@ -87,10 +92,8 @@ def _lacks_word_on_users(design_cell: DesignCell, statements: Sequence[Statement
     return all(statement.aspect in ("outage", "exit", "ongoing") for statement in statements)
 
 
-def _instead_of_harm(design_cell: DesignCell, usual: DesignCell, *, may_have_grave_harm: bool) -> Statement | None:
+def _no_harm_statement(design_cell: DesignCell, usual: DesignCell, *, may_have_grave_harm: bool) -> Statement | None:
     """What to say of a failure under which no harm began. It is `no harm` only if the runs show that.
-
-    With `may_have_grave_harm`, the failure may have caused a failed check or a loss that another row states.
 
     Returns None if an earlier harm goes on, and the runs can't show that this failure added nothing to it. The cell
     then has only its other statements, such as `earlier outage goes on for 2 s`.

@@ -6,6 +6,9 @@ failure did to that design. `usual` is always what a design has without faults.
 
 This module has the table's types, and what runs prove about lost writes. `schedule_table.py` builds the table of a
 schedule, and `experiments/results/survival/rows.py` that of scenarios.
+
+*Final reads* read every key after the faults, to find lost writes. They can miss one in a *register*, which keeps only
+its last value, since a later write covers the loss.
 """
 
 from collections import Counter
@@ -32,6 +35,8 @@ CALM = "without a fault"
 BEYOND_CALM = "beyond the calm run"
 FAULTS = "under faults"
 CHECKS = "at the end"
+
+MOST_IN_FORCE = 2  # of more earlier faults, a heading names only the latest
 
 NO_HARM = Statement("no harm", "fine")
 
@@ -97,7 +102,7 @@ class HarmRow(NamedTuple):
         """The title with the earlier faults that are still in force: `n2 killed (still: eu-west-1 cut off)`."""
         if not self.in_force:
             return self.title
-        if len(self.in_force) > 2:
+        if len(self.in_force) > MOST_IN_FORCE:
             return f"{self.title} (still: {self.in_force[-1]} and {len(self.in_force) - 1} earlier)"
         return f"{self.title} (still: {words.some(self.in_force)})"
 
@@ -156,7 +161,10 @@ class HarmTable(NamedTuple):
             cells = tuple(cell.without_users() for cell in row.cells)
             if any(cell.statements for cell in cells):
                 rows.append(row._replace(cells=cells))
-        return HarmTable(self.designs, rows[0], (), more=tuple(rows[1:])) if rows else None
+        if not rows:
+            return None
+        # The first row takes the place of `usual`, which a table must have. No view shortens or draws those in `more`.
+        return HarmTable(self.designs, usual=rows[0], rows=(), more=tuple(rows[1:]))
 
     @property
     def summary(self) -> str:
@@ -245,11 +253,12 @@ def usual_impact(usual: DesignCell) -> Impact:
             waits_ms.setdefault(group, []).append(wait_ms)
         for workload, rate_ops_s in run_cell.impact.usual_throughputs_ops_s.items():
             rates_ops_s.setdefault(workload, []).append(rate_ops_s)
+    mostly_lagging = [group for group, runs in lagging_runs.items() if 2 * runs >= len(waits_ms[group])]
     return Impact(
         users=tuple(dict.fromkeys(group for run_cell in usual.run_cells for group in run_cell.impact.users)),
         usual_waits_ms=tuple((group, median(by_run)) for group, by_run in waits_ms.items()),
         usual_throughputs_ops_s={workload: median(by_run) for workload, by_run in rates_ops_s.items()},
-        lagging_users=tuple(group for group, runs in lagging_runs.items() if 2 * runs >= len(waits_ms[group])),
+        lagging_users=tuple(mostly_lagging),
     )
 
 

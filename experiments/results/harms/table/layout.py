@@ -11,6 +11,7 @@ from rich.text import Text
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable
 
+# The colour of a statement, by its aspect. Those that tell of nothing wrong have none.
 STYLES = {
     "check": "red",
     "lost": "red",
@@ -26,8 +27,8 @@ STYLES = {
 }
 NO_BREAK = "\N{NO-BREAK SPACE}"
 GAP = 2  # spaces between two columns
-LEAST_TITLE, MOST_TITLE = 15, 24  # characters
-LEAST_CELL = 26  # narrower columns would break most phrases
+LEAST_TITLE, MOST_TITLE = 15, 24  # characters for the titles of rows; beside one design, up to a third of the width
+LEAST_CELL = 26  # characters; narrower columns would break most phrases
 MOST_NAMES = 22  # characters for the names of designs, where each has a line
 
 
@@ -57,14 +58,15 @@ def table_lines(table: HarmTable, width: int, heads: Sequence[str] = ()) -> list
     """
     heads = heads or table.designs
     notes = Footnotes()
-    if widths := _widths(table, width):
-        lines = list(_columns(table, heads, widths, notes))
+    widths = _column_widths(table, width)
+    if widths is not None:
+        lines = list(_lines_in_columns(table, heads, widths, notes))
     else:
         lines = []
         if tuple(heads) != table.designs:
             lines += _bold_lines(", ".join(heads), width)
         for row in table.all_rows:
-            lines += _listed(row, table.designs, width, notes)
+            lines += _lines_by_design(row, table.designs, width, notes)
     return [*lines, *foot_lines(table, width, notes)]
 
 
@@ -77,15 +79,15 @@ def foot_lines(table: HarmTable, width: int, notes: Footnotes) -> Iterator[Text]
             yield Text(line, "dim")
 
 
-def _widths(table: HarmTable, width: int) -> Sequence[int]:
-    """The widths of the titles and of each design; none if the designs don't fit side by side."""
+def _column_widths(table: HarmTable, width: int) -> list[int] | None:
+    """The widths of the titles and of each design; None if the designs don't fit side by side."""
     design_count = len(table.designs)
     wanted = max(LEAST_TITLE, *(cell_len(row.heading) for row in table.all_rows))
     allowed = MOST_TITLE if design_count > 1 else width // 3
     left_by_cells = width - design_count * (LEAST_CELL + GAP)
     title_width = min(wanted, allowed, left_by_cells)
     if title_width < LEAST_TITLE:
-        return ()
+        return None
     cell_width = (width - title_width) // design_count - GAP
     return [title_width] + [cell_width] * design_count
 
@@ -101,7 +103,9 @@ def _bold_lines(text: str, width: int) -> list[Text]:
     return [Text(line, "bold") for line in wrapped(text, width)]
 
 
-def _columns(table: HarmTable, heads: Sequence[str], widths: Sequence[int], notes: Footnotes) -> Iterator[Text]:
+def _lines_in_columns(
+    table: HarmTable, heads: Sequence[str], widths: Sequence[int], notes: Footnotes
+) -> Iterator[Text]:
     """The table with a column for each design. A long text that all designs share is written once, across them."""
     title_width, *cell_widths = widths
     if len(heads) > 1 or tuple(heads) != table.designs:
@@ -128,7 +132,7 @@ def side_by_side(columns: Sequence[Sequence[Text]], widths: Sequence[int]) -> It
         yield line
 
 
-def _listed(row: HarmRow, designs: Sequence[str], width: int, notes: Footnotes) -> Iterator[Text]:
+def _lines_by_design(row: HarmRow, designs: Sequence[str], width: int, notes: Footnotes) -> Iterator[Text]:
     """A row's title, and below it a line for each set of designs whose cells say the same."""
     designs_by_statements: dict[tuple[Statement, ...], list[str]] = {}
     for design, cell in zip(designs, row.cells, strict=True):
@@ -145,6 +149,7 @@ def _listed(row: HarmRow, designs: Sequence[str], width: int, notes: Footnotes) 
         if len(names_above) + len(text_lines) < len(name_lines):
             name_lines = names_above
             text_lines = [Text()] * len(names_above) + text_lines
+        # The empty first column indents the lines.
         yield from side_by_side(([], list(map(Text, name_lines)), text_lines), (0, names_width, width))
 
 

@@ -7,7 +7,9 @@ from splitbrain.experiments.results.harms.table.harm_table import HarmTable
 from splitbrain.experiments.results.harms.table.layout import Footnotes
 from splitbrain.experiments.text.printable import printable
 
-MEANING = re.compile(r"[\\`*\[\]<>|~$]|&(?=#?\w+;)|(?<!\w)_|_(?!\w)")  # an underscore inside a word needs no escape
+# What has a meaning in Markdown, and so needs a backslash: a special character, the `&` of an entity such as `&lt;`,
+# and an underscore at either end of a word.
+MEANING = re.compile(r"[\\`*\[\]<>|~$]|&(?=#?\w+;)|(?<!\w)_|_(?!\w)")
 
 
 def markdown_lines(table: HarmTable, heads: Sequence[str] = ()) -> Iterator[str]:

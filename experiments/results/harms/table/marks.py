@@ -1,4 +1,8 @@
-"""The *marks* of a strip in a terminal: a character for each step of time, higher for more harm, as in `··█▄~··`."""
+"""The *marks* of a strip in a terminal: a character for each step of time, higher for more harm, as in `··█▄~··`.
+
+A bar's height is the share of requests that failed or were refused. In a *closed loop*, whose clients wait for each
+answer, it is the share of the usual throughput that was lost. A step without a bar has one of the milder marks.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +52,9 @@ def marks_of(series: ClassCounts, impact: Impact, groups: Iterable[int] | None =
     for group in groups:
         loop = "closed" if series.facts.is_closed(frozenset([group])) else "open"
         groups_by_loop.setdefault(loop, []).append(group)
-    read_functions = {user.function for user, stale in zip(users, series.due.stale, strict=True) if stale.any()}
+    # A function counts as a read if any of its answers was stale.
+    stale_by_group = zip(users, series.due.stale, strict=True)
+    read_functions = {user.function for user, stale in stale_by_group if stale.any()}
     marks = [IDLE] * series.answers.shape[1]
     meanings = set()
     for loop_groups in groups_by_loop.values():
@@ -83,7 +89,7 @@ def _mild_mark(slow_share: float, stale_share: float, stale_share_of_reads: floa
 
 
 def median_marks(strips: Sequence[str]) -> str:
-    """One strip for several seeds. It is never fine at a time at which one of them is not."""
+    """One strip for several seeds: the median mark of each step, or SOMETIMES if that hides a seed's harm or bar."""
 
     def median(marks: Sequence[str]) -> str:
         ranked = sorted((mark for mark in marks if mark != IDLE), key=ORDER.index) or [IDLE]

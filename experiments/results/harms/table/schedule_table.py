@@ -49,33 +49,34 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, lists_each_harm: boo
     Args:
         lists_each_harm: cells have a statement for each harm, not for each topic.
     """
-    columns = list(designs.values())
-    all_runs = [run for runs in columns for run in runs]
-    usual_design_cells = [before_faults(runs) for runs in columns]
+    runs_by_design = list(designs.values())
+    all_runs = [run for runs in runs_by_design for run in runs]
+    usual_design_cells = [before_faults(runs) for runs in runs_by_design]
     usual_cells = [
         usual_cell(usual, with_checks=False, lists_each_harm=lists_each_harm) for usual in usual_design_cells
     ]
 
     # If every run can hide a loss, the line below the table says so for all cells.
     all_may_hide = all(hides_losses(run) for run in all_runs)
-    states_records = any(has_lost_records(run) for run in all_runs)
+    some_design_lost_records = any(has_lost_records(run) for run in all_runs)
     checks_cells = [
-        _checks_cell(runs, says_no_loss_found=not all_may_hide, states_records=states_records) for runs in columns
+        _checks_cell(runs, says_no_loss_found=not all_may_hide, some_design_lost_records=some_design_lost_records)
+        for runs in runs_by_design
     ]
     has_checks = any(cell.statements for cell in checks_cells)
     return HarmTable(
         designs=tuple(designs),
         usual=HarmRow((CALM,), tuple(usual_cells)),
-        rows=tuple(_step_rows(columns, usual_design_cells, lists_each_harm=lists_each_harm)),
+        rows=tuple(_step_rows(runs_by_design, usual_design_cells, lists_each_harm=lists_each_harm)),
         checks=HarmRow((CHECKS,), tuple(checks_cells)) if has_checks else None,
-        start=start_row([at_the_start(runs) for runs in columns], lists_each_harm=lists_each_harm),
+        start=start_row([at_the_start(runs) for runs in runs_by_design], lists_each_harm=lists_each_harm),
         loss_proof=loss_proof_of(all_runs),
         is_by_step=True,
     )
 
 
 def _step_rows(
-    columns: Sequence[Sequence[Run]], usual_cells: Sequence[DesignCell], *, lists_each_harm: bool
+    runs_by_design: Sequence[Sequence[Run]], usual_cells: Sequence[DesignCell], *, lists_each_harm: bool
 ) -> Iterator[HarmRow]:
     """A row for each step of the schedules, or a single row for all steps if they are too many."""
 
@@ -83,22 +84,23 @@ def _step_rows(
         designs = zip(design_cells, usual_cells, strict=True)
         return tuple(_step_cell(design_cell, usual, lists_each_harm=lists_each_harm) for design_cell, usual in designs)
 
-    all_runs = [run for runs in columns for run in runs]
+    all_runs = [run for runs in runs_by_design for run in runs]
     matches = matched_rows(all_runs)  # each has one step as it appears in every run
     if len(matches) > MOST_STEP_ROWS or any(_lacks_step_rows(summary) for _, summary in all_runs):
-        yield HarmRow((FAULTS,), cells_of([under_all_steps(runs) for runs in columns]))
+        yield HarmRow((FAULTS,), cells_of([under_all_steps(runs) for runs in runs_by_design]))
         return
 
-    cells_without_step = [without_step(runs) for runs in columns]
+    cells_without_step = [without_step(runs) for runs in runs_by_design]
+    # Some harms follow no step, and show only beside the calm run. They get a row if any of them is known.
     if any(design_cell.worst_first for design_cell in cells_without_step):
         yield HarmRow((BEYOND_CALM,), cells_of(cells_without_step))
 
-    design_of_run = [design for design, runs in enumerate(columns) for _ in runs]
+    design_of_run = [design for design, runs in enumerate(runs_by_design) for _ in runs]
     for match, title in zip(matches, titles_of(matches), strict=True):
         step_names = [step.name for run_row in match.values() for step in run_row.row.steps]
         yield HarmRow(
             titles=(title,),
-            cells=cells_of(under_step(match, columns)),
+            cells=cells_of(under_step(match, runs_by_design)),
             names=tuple(dict.fromkeys(step_names)),
             in_force=tuple(dict.fromkeys(in_force_titles(match, matches, design_of_run))),
         )
@@ -126,14 +128,14 @@ def _lost_later(design_cell: DesignCell) -> Iterator[Statement]:
         yield Statement(lost_later_text(loss) + design_cell.in_runs(runs), "lost", has_column=True)
 
 
-def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, states_records: bool) -> HarmCell:
+def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, some_design_lost_records: bool) -> HarmCell:
     """The cell of a design's checks and losses, in the row `at the end`.
 
     `HarmTable._losses_sentence` lists what is said about losses here, and what below the table.
 
     Args:
         says_no_loss_found: add `no loss found` if final reads found none, but later writes may have covered one.
-        states_records: some design has lost records, so silence on them would read as none.
+        some_design_lost_records: if so, a design that did not count its lost records says that, lest it seem better.
     """
     design_cell = at_the_end(runs)
     # The row without faults already states a run's problems, so they are not repeated. A cause stays with its harm.
@@ -142,7 +144,7 @@ def _checks_cell(runs: Sequence[Run], *, says_no_loss_found: bool, states_record
     for statement in statements_of(design_cell):
         if statement.aspect == "cause" or statement not in already_stated:
             statements.append(statement)
-    if states_records and not any(map(counts_lost_records, runs)):
+    if some_design_lost_records and not any(map(counts_lost_records, runs)):
         statements.append(RECORDS_NOT_COUNTED)
     statements += passed_checks([summary for _, summary in runs])
 

@@ -27,22 +27,33 @@ class Shares(NamedTuple):
 def shares_of(series: ClassCounts, impact: Impact, groups: Sequence[int] | None = None) -> Shares:
     """The shares of some users together, by default of all. `groups` are indexes into `series.facts.users`."""
     chosen = list(range(len(series.facts.users)) if groups is None else groups)
-    due = Classes._make(counts[chosen].sum(axis=0) for counts in series.due)
-    total = due.requests.clip(1)
-    lost = _lost_throughput(series, impact, chosen)
-    has_requests = due.requests > 0
-    if lost is not None:
-        has_requests |= lost > 0  # the clients of a closed loop send nothing while they wait
-    return Shares(due.failed / total, due.refused / total, due.stale / total, due.slow / total, lost, has_requests)
+    counts = Classes._make(by_group[chosen].sum(axis=0) for by_group in series.due)
+    total = counts.requests.clip(min=1)  # a step without requests has shares of 0
+    lost_throughput = _lost_throughput(series, impact, chosen)
+    has_requests = counts.requests > 0
+    if lost_throughput is not None:
+        has_requests |= lost_throughput > 0  # the clients of a closed loop send nothing while they wait
+    return Shares(
+        failed=counts.failed / total,
+        refused=counts.refused / total,
+        stale=counts.stale / total,
+        slow=counts.slow / total,
+        lost_throughput=lost_throughput,
+        has_requests=has_requests,
+    )
 
 
 def _lost_throughput(series: ClassCounts, impact: Impact, groups: Sequence[int]) -> Share | None:
-    """For each step, the share of their usual throughput that the closed loops among some groups lost."""
+    """For each step, the share of their usual throughput that the closed loops among some groups lost.
+
+    With usually 100 answers a second, a step of 2 s with 50 answers has lost 0.75. None if no usual rate is known.
+    """
     facts = series.facts
     closed = [group for group in groups if facts.is_closed(frozenset([group]))]
     step_count = series.answers.shape[1]
     edges_ns = np.linspace(*series.span, step_count + 1).clip(*facts.span)
-    usual_ops_s = _usual_ops_s(series, impact, closed, is_calm=edges_ns[1:] <= (facts.disturbed_ns or 0))
+    step_begins_ns, step_ends_ns = edges_ns[:-1], edges_ns[1:]
+    usual_ops_s = _usual_ops_s(series, impact, closed, is_calm=step_ends_ns <= (facts.disturbed_ns or 0))
     if not usual_ops_s:
         return None
 
@@ -51,9 +62,9 @@ def _lost_throughput(series: ClassCounts, impact: Impact, groups: Sequence[int])
     for harm in (*impact.start_harms, *impact.harms):
         if harm.kind in ("failed", "slow") and any(facts.users[group] in harm.users for group in closed):
             for begin_ms, end_ms in harm.spans_ms:
-                is_harmed |= (begin_ms * 1e6 < edges_ns[1:]) & (edges_ns[:-1] < end_ms * 1e6)
-    expected = usual_ops_s * np.diff(edges_ns) / 1e9
-    missing = (expected - series.answers[closed].sum(axis=0)).clip(0)
+                is_harmed |= (begin_ms * 1e6 < step_ends_ns) & (step_begins_ns < end_ms * 1e6)
+    expected = usual_ops_s * (step_ends_ns - step_begins_ns) / 1e9
+    missing = (expected - series.answers[closed].sum(axis=0)).clip(min=0)
     return np.asarray(np.divide(missing, expected, out=np.zeros(len(expected)), where=is_harmed & (expected > 0)))
 
 

@@ -1,6 +1,7 @@
 """The titles of the rows of steps: `n1 crashed`, `kill leader`, `load 200/s to 5/s`.
 
 A `Match` is one row of a table: for each run, by its index, the row of that run's own table that stands in it.
+*Written* is what the file says of a step, such as `kill leader`. What it *did* may differ by run: `n2 killed`.
 """
 
 from bisect import bisect_left, bisect_right
@@ -17,21 +18,21 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.harms.cells.matching import Match, RunRow, steps_by_key
 from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, spaced
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store.harms import LOAD_CHANGE, InjectedStep
+from splitbrain.experiments.results.store.harms import LOAD_CHANGE, NO_ROW, InjectedStep
 from splitbrain.experiments.results.store.timeline import FaultSteps
 
 Value = TypeVar("Value")
 
 
 def titles_of(matches: Sequence[Match]) -> list[str]:
-    """A title for each row. Equal ones get their time, or else a number."""
-    titles = list(map(_title, matches))
+    """A title for each row. Equal ones get their time, `n1 killed at 5 s`, or else a number, `n1 killed #2`."""
+    titles = list(map(_row_title, matches))
     seen: Counter[str] = Counter()
     distinct = []
     for title, match in zip(titles, matches, strict=True):
         seen[title] += 1
-        times_s = {row.begin_s for row in match.values() if row.number}
-        timed_title = f"{title} at {times_s.pop():,g} s" if len(times_s) == 1 else ""
+        times_s = {row.begin_s for row in match.values() if row.number != NO_ROW}
+        timed_title = f"{title} at {times_s.pop():,g} s" if len(times_s) == 1 else None
         if titles.count(title) == 1:
             distinct.append(title)
         elif timed_title and timed_title not in distinct:
@@ -44,7 +45,7 @@ def titles_of(matches: Sequence[Match]) -> list[str]:
 def in_force_titles(match: Match, matches: Sequence[Match], design_of_run: Sequence[int]) -> Iterator[str]:
     """The titles of the earlier steps that were still in force as a row began. Runs and designs go by their indexes."""
     for earlier in matches:
-        runs_with_both = [index for index, row in match.items() if index in earlier and row.number]
+        runs_with_both = [index for index, row in match.items() if index in earlier and row.number != NO_ROW]
         in_force: Match = {}
         for index in runs_with_both:
             earlier_row = earlier[index]
@@ -74,23 +75,24 @@ def _short_title(match: Match) -> str:
         plan, _ = row.run
         written = steps_by_key(plan.chaos)
         labels += [written[step.key].label if step.key in written else "" for step in row.row.steps]
-    return _listed_once(labels) if all(labels) else _title(match)
+    return _listed_once(labels) if all(labels) else _row_title(match)
 
 
-def _title(match: Match) -> str:
+def _row_title(match: Match) -> str:
     """`n1 crashed and n2 paused`; if the runs have different steps, `n1 crashed or n1 paused`."""
     by_names: dict[tuple[str, ...], list[RunRow]] = {}
     for row in match.values():
         by_names.setdefault(row.names, []).append(row)
-    return _listed_once([_shared_title(rows) for rows in by_names.values()], "or")
+    return _listed_once([_title_of_same_steps(rows) for rows in by_names.values()], "or")
 
 
 def _listed_once(titles: Sequence[str], joint: str = "and") -> str:
     return some(list(dict.fromkeys(titles)), joint)
 
 
-def _shared_title(rows: Sequence[RunRow]) -> str:
+def _title_of_same_steps(rows: Sequence[RunRow]) -> str:
     """The title for the rows of several runs whose steps have the same names."""
+    # A row may have several steps of one name. The first of each run belong together, and so do the second.
     by_step: dict[tuple[str, int], list[tuple[Run, InjectedStep]]] = {}
     for row in rows:
         seen: Counter[str] = Counter()
@@ -101,31 +103,36 @@ def _shared_title(rows: Sequence[RunRow]) -> str:
 
 
 def _step_title(name: str, in_runs: Sequence[tuple[Run, InjectedStep]]) -> str:
-    """A step's own name, and what it did if that was the same in all runs. Otherwise its fault and written target."""
+    """The title of one step. If the file names the step, that name comes first: `reboot: n1 killed`.
+
+    it did the same one or two things in all runs  what it did: `n1 killed`
+    or else, all runs have the same fault          as written: `kill leader`
+    or else                                        only its name
+    """
     if name == LOAD_CHANGE:
         return _load_title([plan for (plan, _), _ in in_runs])
     written = [steps_by_key(plan.chaos).get(step.key) for (plan, _), step in in_runs]
     is_named = any(step and step.label for step in written)
     titles_by_run = [_fault_titles(run, step) for run, step in in_runs]
-    titles = _if_all_same(titles_by_run)
-    if titles and len(titles) < MOST_NAMED:
-        title = ", ".join(titles)
+    same_titles = _if_all_same(titles_by_run)
+    if same_titles and len(same_titles) < MOST_NAMED:
+        title = ", ".join(same_titles)
         return f"{name}: {title}" if is_named and name not in title else title
-    title = _written_title(written, [bar for run, step in in_runs for bar in _bars(run, step)])
-    if not title:
+    written_title = _written_title(written, [bar for run, step in in_runs for bar in _bars(run, step)])
+    if written_title is None:
         return name.replace("_", " ")
     is_named_like_fault = all(step and step.fault == name for step in written)
-    return f"{name}: {title}" if is_named and not is_named_like_fault else title
+    return f"{name}: {written_title}" if is_named and not is_named_like_fault else written_title
 
 
-def _written_title(steps: Sequence[Step | None], bars: Sequence[FaultSteps]) -> str:
-    """The fault of a step with its written targets: `kill leader`. Empty if the runs have different faults.
+def _written_title(steps: Sequence[Step | None], bars: Sequence[FaultSteps]) -> str | None:
+    """The fault of a step with its written targets: `kill leader`. None if the runs have different faults.
 
     If the file names no target, it lists the titles of `bars`, which say what the step did in any run.
     """
     fault = _if_all_same(step.fault if step else None for step in steps)
     if not fault:
-        return ""
+        return None
     _, _, fault_name = fault.rpartition(":")  # a user's own fault has its module before the colon
     kind = fault_name.replace("_", " ")
     targets = [_written_target(step) for step in steps]

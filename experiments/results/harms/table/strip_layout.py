@@ -1,6 +1,12 @@
 """A long table of harms with one line for each failure.
 
-Each design's cell is then a *strip*, a few characters that chart its harm over time, and a short *caption* beside it.
+Each design's cell is then a *strip*, a few characters that chart its harm over time, and a short *caption* beside it:
+
+    since the fault  0----10 s
+    kill leader      ██|······ down 3 s [1]
+                     2 writes lost
+
+A *block* is the part of the table with as many designs as fit side by side.
 """
 
 from collections.abc import Iterator, Sequence
@@ -89,7 +95,7 @@ def _grid(table: HarmTable, heads: Sequence[str], strips: RowStrips, notes: Foot
     grid = [[_Entry(), *(_Entry(caption=head, style="bold") for head in heads)]]
     for row in table.all_rows:
         is_failure = any(row is failure for failure in table.rows)
-        if row is table.rows[0]:
+        if row is table.rows[0]:  # all failures are added at once, since they share axes and headings
             grid += _failure_rows(table.rows, strips, notes)
         elif not is_failure:
             grid.append([_Entry(caption=row.title), *(_Entry(statements=cell.statements) for cell in row.cells)])
@@ -119,11 +125,11 @@ def _has_uncaptioned_failures(rows: Sequence[HarmRow]) -> bool:
 
 def _failure_rows(rows: Sequence[HarmRow], strips: RowStrips, notes: Footnotes) -> Iterator[_GridRow]:
     """The rows of the failures. An axis stands wherever the time scale changes, and a title at its first place."""
-    last_scale = ""
+    last_scale = None
     last_titles = None
     for row, strips_of_row, length_ns in zip(rows, strips.marks, strips.lengths_ns, strict=True):
         scale = words.length_text(length_ns / 1e6) if any(strips_of_row) else last_scale
-        if scale != last_scale:
+        if scale and scale != last_scale:
             axis = _Entry(caption="0" + scale.rjust(STEPS, "-"), style="dim")
             yield [_Entry(caption="since the fault", style="dim")] + [axis] * len(strips_of_row)
         if row.where:
@@ -131,12 +137,12 @@ def _failure_rows(rows: Sequence[HarmRow], strips: RowStrips, notes: Footnotes) 
             title = _Entry(caption=f"  {row.where}", heading=heading)
         else:
             title = _Entry(caption=row.heading)
-        yield [title] + [_entry(cell, marks, notes) for cell, marks in zip(row.cells, strips_of_row, strict=True)]
+        yield [title] + [_cell_entry(cell, marks, notes) for cell, marks in zip(row.cells, strips_of_row, strict=True)]
         last_scale = scale
         last_titles = row.titles
 
 
-def _entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
+def _cell_entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
     """A cell's strip and caption, and below them what no strip shows. A cell without a strip keeps its words."""
     if not (cell.design_cell and marks.strip()):
         return _Entry(statements=cell.statements)
@@ -152,14 +158,17 @@ def _entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
 def _with_cause_as_note(
     statements: tuple[Statement, ...], design_cell: DesignCell, notes: Footnotes
 ) -> tuple[Statement, ...]:
-    """If the worst harm is a failure or a total outage, its caption gets a footnote with its cause."""
+    """The statements, in which the first common caption has its cause as a footnote, if its users were not served."""
     common = [topic_harms for topic_harms in captioned(design_cell) if design_cell.is_common(topic_harms)]
-    worst = common[0].harm if common else None
-    if worst is None or worst.cause is None or not (worst.kind == "failed" or worst.is_total):
+    if not common:
         return statements
-    is_of_worst = [bool(statement.caption) and statement.users == worst.users for statement in statements]
-    index = is_of_worst.index(True)
-    caption = notes.marked(Statement(statements[index].caption, "failed", cause_words.cause_text(worst.cause)))
+    harm = common[0].harm
+    is_unserved = harm.kind == "failed" or harm.is_total  # that kind includes refusals
+    if harm.cause is None or not is_unserved:
+        return statements
+    is_of_harm = [bool(statement.caption) and statement.users == harm.users for statement in statements]
+    index = is_of_harm.index(True)
+    caption = notes.marked(Statement(statements[index].caption, "failed", cause_words.cause_text(harm.cause)))
     return (*statements[:index], statements[index]._replace(caption=caption), *statements[index + 1 :])
 
 
@@ -171,6 +180,7 @@ def _widths(block: Sequence[_GridRow], width: int) -> list[int]:
     def claim(column: int) -> tuple[float, bool, int]:
         """A column's claim to a character. Entries that nearly fit count most. In a tie, the narrowest design wins."""
         size = widths[column]
+        # An entry that lacks one character adds 1, and one that lacks ten adds 0.1.
         gain = sum(1 / (need - size) for need in needs_by_column[column] if need > size)
         is_design = column > 0
         return gain, is_design, -size
