@@ -1,11 +1,19 @@
 """Draws the table of harms for many designs: each of its rows becomes a block, with a row for each design.
 
-A block has the facts of its cells. A statement either has columns, or is repeated in a remark below them.
-Start with builder.py.
+A block says all that the cells of its row say: numbers in columns, and the rest in remarks. Start with builder.py.
+
+    kill leader                         <- the title
+            failed  no answers          <- two groups
+                    eu     us           <- the heads of the second group's columns
+    w1      12      2.1 s  0            <- a design and its entries
+    w2, w3  no harm                     <- words in place of entries
+    - w1: too few replicas              <- a remark
 
 Terms
     entry    what a column shows for one design
-    group    the columns under one title, such as `no answers`; it may have a narrower form
+    group    the columns under one title, such as `no answers`; a `UserGroup` is another thing, a group of users
+    form     one way to draw a group; a narrower form has fewer or shorter columns, and says the rest in remarks
+    clause   the part of a cell's text that is about one harm, such as `no answers 2 s in eu`; as data, that `Harm`
     remark   a phrase on one design that no column shows, such as a cause
     band     groups that stand side by side; those of a block that is too wide continue in a further one
 

@@ -1,4 +1,8 @@
-"""The columns for requests that were answered, but worse than usual: less throughput, slow answers and stale reads."""
+"""The columns for requests that were answered, but worse than usual: less throughput, slow answers and stale reads.
+
+Clients in a *closed loop* wait for each answer before they send again, so slowness lowers their throughput.
+Each `..._groups` function takes a cell for each design, and yields no group if no design has that harm.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -17,28 +21,35 @@ STALE_READS = "stale"
 
 
 def throughput_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
-    """The rate to which a closed loop fell. That of only some users needs a remark, with their own usual rate."""
+    """The rate to which a closed loop fell.
+
+    The wide form reads `40/s for 6 s`, and has a remark only if that leaves out some users or a further clause.
+    The narrow form reads `40/s`, and always has a remark.
+    """
     designs = [slow_clauses(cell, of_throughput=True) for cell in cells]
     if not any(design.harms for design in designs):
         return
-    rates = []
-    with_times = []
-    of_all_designs = []
-    of_some_users = []
+    narrow_entries = []
+    narrow_remarks = []
+    wide_entries = []
+    wide_remarks = []
     for index, design in enumerate(designs):
         if not design.harms:
-            rates.append(_not_slower(design))
-            with_times.append(_not_slower(design))
+            narrow_entries.append(_not_slower(design))
+            wide_entries.append(_not_slower(design))
             continue
         first = design.harms[0]
         rate = rate_entry(first.throughput_ops_s)
-        rates.append(design.of_runs(rate))
-        with_times.append(design.of_runs(rate.followed_by(design.wording.time(first))))
-        of_all_designs.append(Remark(index, design.wording.clauses(design.harms) + design.in_runs, line="throughput"))
-        if len(design.harms) > 1 or any(design.wording.whom(first)):
-            of_some_users.append(of_all_designs[-1])
-    narrow = single_column("lowest_throughput", "lowest throughput", rates)._replace(remarks=tuple(of_all_designs))
-    yield single_column(narrow.name, narrow.title, with_times)._replace(remarks=tuple(of_some_users), narrower=narrow)
+        narrow_entries.append(design.of_runs(rate))
+        wide_entries.append(design.of_runs(rate.followed_by(design.wording.time(first))))
+        remark = Remark(index, design.wording.clauses(design.harms) + design.in_runs, line="throughput")
+        narrow_remarks.append(remark)
+        is_of_some_users = any(design.wording.whom(first))
+        if len(design.harms) > 1 or is_of_some_users:
+            wide_remarks.append(remark)
+    narrow = single_column("lowest_throughput", "lowest throughput", narrow_entries)
+    wide = single_column(narrow.name, narrow.title, wide_entries)
+    yield wide._replace(remarks=tuple(wide_remarks), narrower=narrow._replace(remarks=tuple(narrow_remarks)))
 
 
 def rate_entry(rate_ops_s: float | None) -> Entry:
@@ -53,7 +64,11 @@ def slow_clauses(cell: BlockCell, *, of_throughput: bool = False) -> Clauses:
 
 
 def _not_slower(design: Clauses) -> Entry:
-    """The entry of a design without such a clause. Other harms to its requests leave the number open."""
+    """The entry of a design that has no clause for this column.
+
+    It is blank if the design's requests were harmed in another way, since they may then not have been as fast as usual.
+    It is never 0, which would read as a latency or a rate.
+    """
     cell = design.cell
     if cell.on("failed") or cell.on("outage") or cell.on("slow"):
         return BLANK
@@ -83,7 +98,10 @@ def slowest_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
 
 
 def _has_waited_out_outage(cell: BlockCell) -> bool:
-    """Such requests belong to the outage and not to the slow ones, although they may have taken longer."""
+    """Whether some requests waited for the end of an outage.
+
+    They count for the outage and not as slow, so the slowest of the slow ones is only a lower bound.
+    """
     outage = cell.on("outage")
     return outage is not None and any(harm.waited or harm.kind == "slow" for harm in outage.clauses)
 

@@ -6,10 +6,10 @@ from typing import NamedTuple
 from splitbrain.experiments.results.harms.blocks.bands import bands_of, one_band
 from splitbrain.experiments.results.harms.blocks.block import BLANK, ZERO, Block, Entry, Group
 
-WIDE = 150  # characters, for a page and for Markdown
+PAGE_WIDTH = 150  # characters; a page and Markdown have no width of their own, and get this one
 LONGEST_LIST = 60  # characters; a longer list of designs may become `all but a, b`
-MOST_NAMED = 9  # designs of one row; most designs, if they are more, become `the other 22`
-MOST_EXCEPTIONS = 3  # after `all but`
+MOST_NAMED = 9  # designs in one row; a row with more is called `the other 22`, if it has the majority
+MOST_EXCEPTIONS = 3  # designs that may follow `all but`
 EVERY_DESIGN = "every design"
 
 
@@ -17,7 +17,7 @@ class Row(NamedTuple):
     """One design, or several that read the same."""
 
     name: str
-    designs: Sequence[int]
+    designs: Sequence[int]  # their indexes in the block
     entries: Sequence[Entry]
     words: str  # if there are any, they stand in place of the entries
 
@@ -25,8 +25,8 @@ class Row(NamedTuple):
 class Band(NamedTuple):
     """Groups that stand side by side."""
 
-    corner: str
-    groups: Sequence[Group]  # each has a column
+    corner: str  # the text above the names of the rows
+    groups: Sequence[Group]  # each has at least one column
     rows: Sequence[Row]
 
     @property
@@ -50,14 +50,14 @@ class Arranged(NamedTuple):
 
 def arranged(block: Block, width: int | None = None) -> Arranged:
     """A block for a terminal of some width; or else in one band, for a page or Markdown."""
-    first, *others = bands_of(block, width) if width else [one_band(block, WIDE)]
+    first, *others = bands_of(block, width) if width else [one_band(block, PAGE_WIDTH)]
     bands = [_band(block, first, is_first=True), *(_band(block, groups, is_first=False) for groups in others)]
     chosen_forms = tuple(group for groups in (first, *others) for group in groups)
     return Arranged(block.title, bands, _joined_remarks(block._replace(groups=chosen_forms)))
 
 
 def _band(block: Block, groups: Sequence[Group], *, is_first: bool) -> Band:
-    """A further band has only the designs of which it says something."""
+    """The rows under some groups. The first band has all designs, and a further one only those that have entries."""
     block = block._replace(groups=tuple(group for group in groups if group.columns))
     designs = list(range(len(block.designs)))
     if not is_first:
@@ -68,9 +68,9 @@ def _band(block: Block, groups: Sequence[Group], *, is_first: bool) -> Band:
 
 
 def _has_entries(block: Block, design: int) -> bool:
-    """A table of whole runs states each 0, since its rows are read one by one."""
-    empty = {BLANK, ZERO} if block.merges_rows else {BLANK}
-    return not block.words[design] and not empty.issuperset(block.entries(design))
+    """Whether a design's row says anything. A 0 counts only in a block whose rows are never merged."""
+    says_nothing = {BLANK, ZERO} if block.merges_rows else {BLANK}
+    return not block.words[design] and not says_nothing.issuperset(block.entries(design))
 
 
 def _row(block: Block, designs: Sequence[int]) -> Row:
@@ -86,12 +86,13 @@ def _merged_rows(block: Block, designs: Sequence[int]) -> list[Row]:
         doubts = tuple(doubt.text for doubt in block.doubts if doubt.design == design)
         designs_by_content.setdefault(block.words[design] or (texts, doubts), []).append(design)
     rows = [_row(block, alike) for alike in designs_by_content.values()]
-    if len(designs) < len(block.designs):
+    if len(designs) < len(block.designs):  # `every design` and `the other 22` would include those left out
         return rows
     if len(rows) == 1:
-        return [rows[0]._replace(name=_who(block, designs))]
+        return [rows[0]._replace(name=_short_name(block, designs))]
     largest = max(rows, key=lambda row: len(row.designs))
-    if len(largest.designs) > MOST_NAMED and 2 * len(largest.designs) > len(designs):
+    has_majority = len(largest.designs) > len(designs) / 2
+    if has_majority and len(largest.designs) > MOST_NAMED:
         rows.remove(largest)
         rows.append(largest._replace(name=f"the other {len(largest.designs)}"))
     return rows
@@ -108,7 +109,7 @@ def _joined_remarks(block: Block) -> list[str]:
     texts_by_designs: dict[str, list[str]] = {}
     texts_by_line: dict[str, list[str]] = {}
     for (line, text), designs in designs_by_remark.items():
-        who = _who(block, sorted(designs))
+        who = _short_name(block, sorted(designs))
         if line:
             texts_by_line.setdefault(line, []).append(f"{text} ({who})")
         else:
@@ -116,8 +117,8 @@ def _joined_remarks(block: Block) -> list[str]:
     return [f"{start}: {'; '.join(texts)}" for start, texts in (*texts_by_designs.items(), *texts_by_line.items())]
 
 
-def _who(block: Block, designs: Sequence[int]) -> str:
-    """Some designs in the fewest words that need no other line to be understood."""
+def _short_name(block: Block, designs: Sequence[int]) -> str:
+    """A name for some designs: `w1, w2`, `every design`, or `all but w3` in place of a long list."""
     others = [design for design in range(len(block.designs)) if design not in designs]
     if not others and len(designs) > 1:
         return EVERY_DESIGN

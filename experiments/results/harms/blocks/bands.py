@@ -1,7 +1,7 @@
 """Fits a block to a width.
 
 Its columns come in *groups*, each under one title, and a group may have narrower *forms*. Groups that can't stand side
-by side even in those continue below, in a further *band*.
+by side even in those continue below, in a further *band*. `room` is always the width that the designs' names leave.
 """
 
 from collections.abc import Sequence
@@ -36,7 +36,13 @@ class _Choice(NamedTuple):
 
 
 def bands_of(block: Block, width: int) -> list[list[Group]]:
-    """The groups in as few bands as their narrowest forms need. Each then takes the widest form that has room."""
+    """The groups of each band, each in the form that it is drawn in. `width` is in characters.
+
+    First the groups are divided into as few bands as their narrowest forms need. Then each takes the widest form that
+    has room. For example, take a group whose forms are 12 and 7 wide, and one whose forms are 22 and 8 wide. If the
+    names leave 34 characters, both are wide. With 33 the second is narrow, with 19 both are, and with 14 the second
+    moves to a further band.
+    """
     room = width - _name_width(block, width)
     bands: list[list[_Choice]] = [[]]
     for group in block.groups:
@@ -45,23 +51,30 @@ def bands_of(block: Block, width: int) -> list[list[Group]]:
         if beside and choice.narrowest.columns and not _fits([*beside, choice.narrowest], room):
             bands.append([])
         bands[-1].append(choice)
-    return _fitted(bands, room)
+    return _chosen_forms(bands, room)
 
 
 def one_band(block: Block, width: int) -> list[Group]:
     """The groups side by side, for a view that scrolls if even their narrowest forms don't fit."""
     room = width - MOST_NAME_WIDTH
-    (groups,) = _fitted([[_choice(group, room) for group in block.groups]], room)
+    (groups,) = _chosen_forms([[_choice(group, room) for group in block.groups]], room)
     return groups
 
 
 def _name_width(block: Block, width: int) -> int:
-    """The width that the names claim. They give up some if that keeps the first groups together."""
-    fitting = [size for size in map(cell_len, (block.corner, *block.designs)) if size <= MOST_NAME_WIDTH]
-    together = [group.forms[-1] for group in block.groups[: block.together]]
-    wanted = max([LEAST_NAME_WIDTH, *fitting])
-    left = width - width_of(together, is_folded=True)
-    return min(wanted, left) if left >= LEAST_NAME_WIDTH else wanted
+    """The width to keep free for the designs' names. They give up some if that keeps the first groups in one band."""
+    name_widths = [cell_len(name) for name in (block.corner, *block.designs)]
+    wanted = widest_name(name_widths, at_most=MOST_NAME_WIDTH)
+    inseparable = [group.forms[-1] for group in block.groups[: block.together]]
+    left_over = width - width_of(inseparable, is_folded=True)
+    if left_over < LEAST_NAME_WIDTH:  # they don't fit in one band anyway
+        return wanted
+    return min(wanted, left_over)
+
+
+def widest_name(name_widths: Sequence[int], *, at_most: int) -> int:
+    """The width of a column for the names that are no wider than `at_most`. The others get lines of their own."""
+    return max([LEAST_NAME_WIDTH, *(name_width for name_width in name_widths if name_width <= at_most)])
 
 
 def _choice(group: Group, room: int) -> _Choice:
@@ -71,8 +84,11 @@ def _choice(group: Group, room: int) -> _Choice:
     return _Choice(group.forms)
 
 
-def _fitted(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:
-    """Optional groups are the first to go, so they stay only if no other had to be narrowed or moved."""
+def _chosen_forms(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:
+    """The form of each group in each band.
+
+    Optional groups stay only if there is a single band, in which all other groups have their widest form.
+    """
     widened = [_widened(band, room) for band in bands]
     first_band = zip(bands[0], widened[0], strict=True)
     is_narrowed = any(form is not choice.widest and not choice.is_optional for choice, form in first_band)
@@ -86,7 +102,10 @@ def _fitted(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:
 
 
 def _widened(band: Sequence[_Choice], room: int) -> list[Group]:
-    """The groups on the left are the first to get the room that is left. No title is folded to make room."""
+    """The widest form of each group that has room, served from left to right.
+
+    A form is widened only if no title then has to be folded into several lines.
+    """
     groups = [choice.narrowest for choice in band]
     for index, choice in enumerate(band):
         others = groups[:index] + groups[index + 1 :]
@@ -96,4 +115,5 @@ def _widened(band: Sequence[_Choice], room: int) -> list[Group]:
 
 
 def _fits(groups: Sequence[Group], room: int) -> bool:
+    """Whether some groups can stand side by side, if need be with their titles folded into several lines."""
     return width_of(groups, is_folded=True) <= room

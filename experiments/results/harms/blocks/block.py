@@ -26,7 +26,7 @@ ZERO = Entry("0", 0)
 class Column(NamedTuple):
     head: str  # below the title of its group; it may be empty if it is the only column there
     entries: tuple[Entry, ...]
-    name: str = ""  # of the column of the table of designs that it draws, if its group has another
+    name: str = ""  # for sorting: the name of the `DesignColumn` that it draws; empty if its group's name tells
 
 
 class Remark(NamedTuple):
@@ -34,7 +34,7 @@ class Remark(NamedTuple):
 
     design: int  # its index
     text: str
-    line: str = ""  # the title of a line that it shares with the other designs' remarks on the same thing
+    line: str = ""  # a title such as `throughput`; all remarks with the same one are joined in one line
 
     @property
     def whole_text(self) -> str:
@@ -44,13 +44,13 @@ class Remark(NamedTuple):
 class Group(NamedTuple):
     """The columns under one title."""
 
-    name: str  # for programs
+    name: str  # in the JSON
     title: str
     columns: tuple[Column, ...]
     remarks: tuple[Remark, ...] = ()
     narrower: "Group | None" = None  # takes its place if the block is too wide
-    prefers_band: bool = False  # whether it rather pushes other groups into a further band than be narrowed
-    is_by_users: bool = False  # whether it tells some users from others
+    prefers_band: bool = False  # whether it keeps its widest form, even if the block then needs a further band
+    is_by_users: bool = False  # whether it gives different users different numbers
 
     @property
     def forms(self) -> list["Group"]:
@@ -72,7 +72,7 @@ class Block(NamedTuple):
     remarks: tuple[Remark, ...] = ()  # besides those of the groups
     doubts: tuple[Remark, ...] = ()  # remarks such as `not tested`; rows that differ in them are not merged
     corner: str = ""  # above the designs, if only their values of some settings name them
-    merges_rows: bool = True
+    merges_rows: bool = True  # whether designs that read the same share a row
     together: int = 0  # so many of the first groups stand side by side, even if the names then need lines of their own
 
     @property
@@ -113,7 +113,11 @@ def count_entry(count: int, *, is_bound: bool = False) -> Entry:
 
 
 def results_group(noun: str, columns: Sequence[Column]) -> Group:
-    """The results of some checks or expectations. The narrower form has each design's worst, and names them below."""
+    """The group for the results of checks or of expectations. `noun` is `check` or `expectation`.
+
+    A single column is titled like `check linearizable`. Several stand under `checks`, and have a narrower form: one
+    column with each design's worst result, and remarks such as `linearizable: fails`.
+    """
     name = f"{noun}s"
     if len(columns) == 1:
         (only,) = columns
@@ -130,5 +134,5 @@ def results_group(noun: str, columns: Sequence[Column]) -> Group:
 
 
 def _severity(entry: Entry) -> tuple[bool, ...]:
-    """A check that passes says more than one that the design lacks."""
+    """A key that sorts the worst result last: no result, a pass, an unknown result, a failure."""
     return entry.style == "bad", entry.style == "unsure", entry.number is not None

@@ -21,7 +21,7 @@ from splitbrain.experiments.results.harms.table.harm_table import (
 )
 from splitbrain.experiments.results.store.harms import Impact
 
-DOUBTS = ("unknown", "untested")  # the aspects of statements that must not pass for `no harm`
+DOUBTS = ("unknown", "untested")  # the aspects of statements which say that a harm may have gone unseen
 
 
 def blocks_of(table: HarmTable) -> list[Block]:
@@ -34,19 +34,22 @@ def blocks_of(table: HarmTable) -> list[Block]:
 
 
 def block_of(row: HarmRow, table: HarmTable) -> Block:
-    """The block of one row of a table."""
-    if row.title in (START, CALM):
+    """The block of one row of a table. It has no columns if words such as `no harm` say all about every design."""
+    if row.title in (START, CALM):  # these rows have no fault, so there is no usual state to compare them with
         cells = [BlockCell(cell.design_cell) for cell in row.cells]
-        all_cells = cells
+        cells_for_losses = cells
     else:
         with_usual = zip(row.cells, table.usual.cells, strict=True)
         cells = [BlockCell(cell.design_cell, usual_cell.design_cell) for cell, usual_cell in with_usual]
-        all_cells = [BlockCell(cell.design_cell) for failure in table.rows for cell in failure.cells]
-    groups = [*(_usual_groups(cells) if row.title == CALM else ()), *_harm_groups(cells, all_cells)]
+        cells_for_losses = [BlockCell(cell.design_cell) for failure in table.rows for cell in failure.cells]
+    groups = list(_usual_groups(cells)) if row.title == CALM else []
+    groups += _harm_groups(cells, cells_for_losses)
     block = Block(row.heading, table.designs, tuple(groups), words=())
     for index, cell in enumerate(row.cells):
         block = _with_statements(block, index, cell)
-    return block._replace(groups=()) if all(block.words) else with_outcomes(block, row.cells)
+    if all(block.words):
+        return block._replace(groups=())
+    return with_outcomes(block, row.cells)
 
 
 def _usual_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
@@ -55,10 +58,13 @@ def _usual_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     yield from usual.throughput_groups(designs)
 
 
-def _harm_groups(cells: Sequence[BlockCell], all_cells: Sequence[BlockCell]) -> Iterator[Group]:
-    """The gravest first. A harm that no design has gets none."""
+def _harm_groups(cells: Sequence[BlockCell], cells_for_losses: Sequence[BlockCell]) -> Iterator[Group]:
+    """The groups for the harms in `cells`, the gravest first. A harm that no design has gets none.
+
+    Losses are the exception: each kind that occurs in `cells_for_losses` gets a group.
+    """
     yield from cluster.check_groups(cells)
-    yield from cluster.loss_groups(cells, all_cells)
+    yield from cluster.loss_groups(cells, cells_for_losses)
     yield from cluster.lost_later_groups(cells)
     yield from failures.failed_groups(cells)
     yield from failures.refused_groups(cells)
@@ -72,7 +78,11 @@ def _harm_groups(cells: Sequence[BlockCell], all_cells: Sequence[BlockCell]) -> 
 
 
 def _with_statements(block: Block, design: int, cell: HarmCell) -> Block:
-    """A block with what the next design's cell says beyond the columns: in place of its entries, or else below."""
+    """The block with those statements of a design's cell that no column shows. Call it for each design, in order.
+
+    If no statement has a column, the cell's text replaces the design's entries, as `no harm` does. Otherwise the
+    statements become remarks, except the outcomes of commands, which `with_outcomes` adds.
+    """
     without_column = [statement for statement in cell.statements if not statement.has_column]
     footnotes = [Remark(design, statement.note) for statement in cell.statements if statement.note]
     has_numbers = len(without_column) < len(cell.statements)

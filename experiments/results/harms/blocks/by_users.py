@@ -1,4 +1,11 @@
-"""Makes the columns of a harm that some users have and others don't: an outage, or stale reads."""
+"""Makes the columns of a harm that some users have and others don't: an outage, or stale reads.
+
+Such a group has up to three forms. From the widest:
+
+    by users   a column for each set of users: `2 s` under `eu`, and `0` under `us`
+    named      one column with each design's first clause: `2 s in eu`; further clauses are remarks
+    bare       one column with only the number: `2 s`; the users and the time are in remarks too
+"""
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import NamedTuple
@@ -13,8 +20,8 @@ from splitbrain.experiments.results.store.harms import Harm, Topic
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 MOST_HARMED_USER_SETS = 4  # with more, a single column that names the users is easier to read
-MOST_BESIDE_SPARED = 2  # harmed sets of users; beside more, a column of zeros takes more room than it is worth
-SOME = Entry("some")  # for harmed users beyond the two clauses of a cell
+MOST_BESIDE_SPARED = 2  # with more harmed sets of users, those that no design harms get no column of zeros
+SOME = Entry("some")  # for users who were harmed, but are in no clause, since a cell has at most two
 
 
 class Clauses(NamedTuple):
@@ -51,31 +58,30 @@ class Clauses(NamedTuple):
 def with_columns(
     group: Group, designs: Sequence[Clauses], everyone: Collection[UserGroup], entry_of: Callable[[Harm], Entry]
 ) -> Group:
-    """A group in three forms: a column for each set of users, one that names the users, and one of bare numbers."""
-    bare, named = _single_columns(designs, entry_of)
-    narrowest = group._replace(columns=(bare,), remarks=(*group.remarks, *_clause_remarks(designs, first=0)))
-    is_by_users = any(_users_words(design, harm) for design in designs for harm in design.harms)
-    single = group._replace(
-        columns=(named,),
+    """A `group` without columns, filled in its widest form. `entry_of` gives the bare number of a clause."""
+    bare_column, named_column = _single_columns(designs, entry_of)
+    bare = group._replace(columns=(bare_column,), remarks=(*group.remarks, *_clause_remarks(designs, first=0)))
+    named = group._replace(
+        columns=(named_column,),
         remarks=(*group.remarks, *_clause_remarks(designs, first=1)),
-        narrower=narrowest if named != bare else None,
-        is_by_users=is_by_users,
+        narrower=bare if named_column != bare_column else None,
+        is_by_users=any(_users_words(design, harm) for design in designs for harm in design.harms),
     )
     user_sets = _user_sets_of_clauses(designs, everyone)
     if not user_sets:
-        return single
+        return named
     columns = []
     for name, user_set in user_sets.items():
         columns.append(Column(name, tuple(_entry(design, user_set, entry_of) for design in designs)))
     harmed = [column for column in columns if not {ZERO, BLANK}.issuperset(column.entries)]
     if len(columns) == 1 or len(harmed) > MOST_HARMED_USER_SETS:
-        return single
+        return named
     spared = [column for column in columns if column not in harmed] if len(harmed) <= MOST_BESIDE_SPARED else []
-    return single._replace(columns=(*harmed, *spared), remarks=group.remarks, narrower=single)
+    return named._replace(columns=(*harmed, *spared), remarks=group.remarks, narrower=named)
 
 
 def _single_columns(designs: Sequence[Clauses], entry_of: Callable[[Harm], Entry]) -> tuple[Column, Column]:
-    """The first clause of each design: as a bare number, and with its users and its time."""
+    """The columns of the bare and of the named form. Both show the first clause of each design."""
     bare = []
     named = []
     for design in designs:
@@ -98,7 +104,7 @@ def _users_words(design: Clauses, harm: Harm) -> str:
 
 
 def _time(design: Clauses, harm: Harm) -> str:
-    """`for 6 s`, `throughout`. The number of an outage is its length, and a few requests have none."""
+    """`for 6 s` or `throughout`. Empty for an outage, whose number is its length, and for only a few requests."""
     return "" if design.topic == "outage" or harm.count < FEW else design.wording.time(harm)
 
 
@@ -107,7 +113,7 @@ def _clause_remarks(designs: Sequence[Clauses], *, first: int) -> Iterator[Remar
     for index, design in enumerate(designs):
         for number, harm in enumerate(design.harms[first:], first):
             if number == 0 and not _users_words(design, harm) and not _time(design, harm):
-                continue
+                continue  # the bare number says it all
             wording = design.wording
             text = wording.further_outage(harm) if design.topic == "outage" else wording.clauses([harm])
             text += design.in_runs
@@ -115,7 +121,10 @@ def _clause_remarks(designs: Sequence[Clauses], *, first: int) -> Iterator[Remar
 
 
 def _user_sets_of_clauses(designs: Sequence[Clauses], everyone: Collection[UserGroup]) -> dict[str, UserSet] | None:
-    """The sets of users that no design's clauses tell apart; None if columns for them would state what no cell does."""
+    """The sets of users that no design's clauses tell apart, by the heads of their columns.
+
+    None if they are too many, or if their columns would state something that was not measured.
+    """
     clauses = [harm for design in designs for harm in design.harms]
     if any(map(users_elsewhere, clauses)):  # the region changes with the seed, so the median is of none of them
         return None
@@ -129,7 +138,7 @@ def _user_sets_of_clauses(designs: Sequence[Clauses], everyone: Collection[UserG
     if user_sets is None:
         return None
     for harm in clauses:
-        # An outage holds for each of its users. A share is that of all of them together.
+        # A total outage holds for each of its users. But 40% in eu and us together need not be 40% in each.
         harmed_sets = [users for users in user_sets.values() if users.intersection(harm.users)]
         if len(harmed_sets) > 1 and not harm.is_total:
             return None
@@ -137,18 +146,20 @@ def _user_sets_of_clauses(designs: Sequence[Clauses], everyone: Collection[UserG
 
 
 def _entry(design: Clauses, user_set: UserSet, entry_of: Callable[[Harm], Entry]) -> Entry:
+    """What a design shows for a set of users. It is blank if the design has no such users."""
     if harm := design.of(user_set):
         return design.of_runs(entry_of(harm).followed_by(_time(design, harm)))
     if user_set.isdisjoint(design.cell.users):
         return BLANK
-    if design.topic_harms and _harms_in_most_runs(design.topic_harms, user_set):
+    if design.topic_harms and _is_harmed_in_half_of_runs(design.topic_harms, user_set):
         return SOME
     return design.cell.unharmed(design.topic, user_set)
 
 
-def _harms_in_most_runs(topic_harms: TopicHarms, user_set: UserSet) -> bool:
+def _is_harmed_in_half_of_runs(topic_harms: TopicHarms, user_set: UserSet) -> bool:
+    """Whether some of these users were harmed in at least half of the runs that have the topic."""
     harmed_runs = 0
     for in_run in topic_harms.by_run:
         if any(user_set.intersection(harm.users) for harm in in_run.harms):
             harmed_runs += 1
-    return 2 * harmed_runs >= topic_harms.runs
+    return harmed_runs >= topic_harms.runs / 2

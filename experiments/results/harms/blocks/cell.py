@@ -39,6 +39,7 @@ class BlockCell(NamedTuple):
         return is_unmeasured and not self.design_cell.topics
 
     def on(self, topic: Topic) -> TopicHarms | None:
+        """The cell's harms of a topic; None if it has none."""
         return self.design_cell.on(topic) if self.design_cell else None
 
     def wording(self, topic_harms: TopicHarms) -> Wording:
@@ -46,7 +47,7 @@ class BlockCell(NamedTuple):
         return self.design_cell.wording(topic_harms.example.run_cell)
 
     def in_runs(self, count: int) -> str:
-        """The suffix ` in 2 of 5 runs`, or none."""
+        """The suffix of a remark on a harm that `count` runs have: ` in 2 of 5 runs`; empty if all have it."""
         return self.design_cell.in_runs(count) if self.design_cell else ""
 
     def of_runs(self, entry: Entry, count: int) -> Entry:
@@ -55,7 +56,15 @@ class BlockCell(NamedTuple):
         return entry.followed_by(f"in {count}/{all_runs} runs") if 0 < count < all_runs else entry
 
     def unharmed(self, topic: Topic, users: Collection[UserGroup] = ()) -> Entry:
-        """The entry of some users, or all, for whom no harm of a topic began here. It is 0 only if they had none."""
+        """The entry of some `users`, or by default all, for whom no harm of a topic began in this row.
+
+        It is the first of these that applies:
+            `-`         the runs say nothing about this row
+            `unknown`   they can't tell whether there was such a harm
+            `goes on`   such a harm began in an earlier row, and has not ended
+            `as usual`  the design has such a harm without a fault too
+            `0`         there was none
+        """
         if self.design_cell is None or self.shows_nothing:
             return BLANK
         if any(topic_harms.harm.is_unknown and topic_harms.topic == topic for topic_harms in self.design_cell.topics):

@@ -1,4 +1,8 @@
-"""The columns for what happened to the data and the cluster: losses, doubles, failed checks, and the leader."""
+"""The columns for what happened to the data and the cluster: losses, doubles, failed checks, and the leader.
+
+An *item* is what can be lost or doubled, such as a write or a record. An *example* is one harm that stands for its
+column: each design shows its own harm with the same `identity` there.
+"""
 
 from collections.abc import Hashable, Iterator, Sequence
 
@@ -30,14 +34,14 @@ def loss_groups(cells: Sequence[BlockCell], all_cells: Sequence[BlockCell]) -> I
     """A group for each kind of loss or doubling, such as `writes lost`.
 
     Args:
-        all_cells: of all failures. What one of them loses has a column under each, where a 0 is worth reading.
+        cells: of this row, one for each design.
+        all_cells: of all rows. A kind of loss in any of them gets a column here too, since a 0 is then worth reading.
     """
     for example in _examples(all_cells, "lost", "doubled"):
         entries = []
         for cell in cells:
-            if topic_harms := _like(example, cell.design_cell):
-                count = count_entry(topic_harms.harm.count, is_bound=topic_harms.harm.is_lower_bound)
-                entries.append(cell.of_runs(count._replace(style="bad"), topic_harms.runs))
+            if topic_harms := _harms_like(example, cell.design_cell):
+                entries.append(cell.of_runs(_loss_entry(topic_harms.harm), topic_harms.runs))
             else:
                 entries.append(_without_loss(example, cell))
         title = f"{example.item}s {'overwritten' if example.is_overwritten else example.kind}"
@@ -52,15 +56,21 @@ def lost_later_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
         entries = []
         for cell, losses in zip(cells, losses_by_design, strict=True):
             if lost := losses.get(item):
-                count = count_entry(lost.harm.count, is_bound=lost.harm.is_lower_bound)
-                entries.append(cell.of_runs(count._replace(style="bad"), lost.runs))
+                entries.append(cell.of_runs(_loss_entry(lost.harm), lost.runs))
             else:
                 entries.append(_without_lost_later(example, cell))
         yield single_column(f"{item}s lost later", f"{item}s acknowledged here, and lost later", entries)
 
 
+def _loss_entry(loss: Harm) -> Entry:
+    return count_entry(loss.count, is_bound=loss.is_lower_bound)._replace(style="bad")
+
+
 def _without_lost_later(example: Harm, cell: BlockCell) -> Entry:
-    """It is 0 only if the design's runs show all their losses, and when each was acknowledged."""
+    """The entry of a design that is not known to have lost an item that it acknowledged in this row.
+
+    It is 0 only if the design's runs show all their losses, and in which row each was acknowledged.
+    """
     if cell.design_cell is None or cell.shows_nothing:
         return BLANK
     impacts = [run_cell.impact for run_cell in cell.design_cell.run_cells]
@@ -68,11 +78,16 @@ def _without_lost_later(example: Harm, cell: BlockCell) -> Entry:
         return AS_USUAL
     harms = (harm for impact in impacts for harm in impact.harms)
     losses = [harm for harm in harms if harm.kind == "lost" and harm.item == example.item and not harm.is_overwritten]
-    if any(loss.is_unknown or sum(items for _, items in loss.acknowledged_by_row) < loss.count for loss in losses):
+    if any(loss.is_unknown or _has_items_without_row(loss) for loss in losses):
         return UNKNOWN
     if any(loss.is_lower_bound for loss in losses):
         return NONE_FOUND
     return _without_loss(example, cell)
+
+
+def _has_items_without_row(loss: Harm) -> bool:
+    """Whether it is unknown for some of the lost items in which row they were acknowledged."""
+    return sum(items for _, items in loss.acknowledged_by_row) < loss.count
 
 
 def _examples(cells: Sequence[BlockCell], *kinds: Kind) -> list[Harm]:
@@ -88,7 +103,8 @@ def _examples(cells: Sequence[BlockCell], *kinds: Kind) -> list[Harm]:
     return list(examples.values())
 
 
-def _like(example: Harm, design_cell: DesignCell | None) -> TopicHarms | None:
+def _harms_like(example: Harm, design_cell: DesignCell | None) -> TopicHarms | None:
+    """A cell's harms that belong in the column of the example; None if it has none."""
     topics = design_cell.topics if design_cell else ()
     return next((topic_harms for topic_harms in topics if identity(topic_harms.harm) == identity(example)), None)
 
@@ -100,7 +116,7 @@ def _without_loss(example: Harm, cell: BlockCell) -> Entry:
         return BLANK
     if any(topic_harms.harm.is_unknown and topic_harms.topic == example.kind for topic_harms in design_cell.topics):
         return UNKNOWN
-    if _like(example, cell.usual):
+    if _harms_like(example, cell.usual):
         return AS_USUAL
     if example.kind == "doubled":
         return ZERO
@@ -125,12 +141,12 @@ def _check_entry(example: Harm, cell: BlockCell) -> Entry:
     if cell.design_cell is None or cell.shows_nothing:
         return BLANK
     run_cells = cell.design_cell.run_cells
-    if topic_harms := _like(example, cell.design_cell):
+    if topic_harms := _harms_like(example, cell.design_cell):
         text = "fails, as expected" if topic_harms.harm.is_expected else "fails"
         return cell.of_runs(Entry(text, topic_harms.runs / len(run_cells), "bad"), topic_harms.runs)
     verdicts = [run_cell.summary.verdicts.get(example.check) for run_cell in run_cells]
     results = {verdict.valid if verdict else None for verdict in verdicts}
-    if False in results:  # the cell has only what this failure added
+    if False in results:  # the cell leaves out a check that fails without this fault too
         return Entry("fails, as usual", style="bad")
     if None in results:
         return NOT_CHECKED

@@ -10,7 +10,10 @@ NAME = "command"
 
 
 def with_outcomes(block: Block, cells: Sequence[HarmCell]) -> Block:
-    """A block that begins with the outcomes of the designs that have numbers. The words of the others have theirs."""
+    """The block with a first column for the outcomes of commands, if it has any. In a narrow block they are remarks.
+
+    A design that has words in place of entries gets none, since those words include its outcomes.
+    """
     texts = []
     for cell, words in zip(cells, block.words, strict=True):
         outcomes = [statement.text for statement in cell.statements if statement.aspect in OUTCOMES]
@@ -18,5 +21,6 @@ def with_outcomes(block: Block, cells: Sequence[HarmCell]) -> Block:
     if not any(texts):
         return block
     remarks = tuple(Remark(design, text) for design, text in enumerate(texts) if text)
-    group = single_column(NAME, NAME, (Entry(text) if text else BLANK for text in texts))
-    return block._replace(groups=(group._replace(narrower=Group(NAME, NAME, (), remarks)), *block.groups))
+    as_remarks = Group(NAME, NAME, columns=(), remarks=remarks)
+    as_column = single_column(NAME, NAME, (Entry(text) if text else BLANK for text in texts))
+    return block._replace(groups=(as_column._replace(narrower=as_remarks), *block.groups))

@@ -1,4 +1,7 @@
-"""The columns with the metrics of the time in which a fault was in force. They are no harms, so they are optional."""
+"""The columns with the latency and the throughput of the time in which a fault was in force.
+
+They are no harms, so a block that is too wide leaves them out.
+"""
 
 from collections.abc import Iterator, Sequence
 from statistics import median
@@ -14,12 +17,16 @@ from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import LagRange, lag_range
 
+# The title of each metric's column. Clients in a closed loop wait for each answer, so only their rate can fall.
 OF_CLOSED_LOOPS = {"throughput_ops_s": "mean rate"}
 OF_ALL_LOOPS = {"latency_p50_ms": "p50", "latency_p99_ms": "p99"}
 
 
 def during_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
-    """Only if the fault made requests slow. The latency of those that an outage spared would mislead."""
+    """A group for each metric, but only if the fault made some design slow.
+
+    After a mere outage they would mislead, since they cover only the requests that it spared.
+    """
     has_less_throughput = any(slow_clauses(cell, of_throughput=True).harms for cell in cells)
     if not has_less_throughput and not any(map(_has_slow_requests, cells)):
         return
@@ -41,22 +48,29 @@ def _has_slow_requests(cell: BlockCell) -> bool:
 
 
 def _entry(cell: BlockCell, metric: str) -> Entry:
-    """The median over the seeds; blank unless each has a value."""
+    """The median over the seeds; blank unless each has a value. It is a bound if it is mostly the machine's lag."""
     run_cells = cell.run_cells
-    known = [ends for run_cell in run_cells if (ends := _range(run_cell, metric))]
-    if not run_cells or len(known) < len(run_cells):
+    ranges = [of_run for run_cell in run_cells if (of_run := _value_during_fault(run_cell, metric))]
+    if not run_cells or len(ranges) < len(run_cells):
         return BLANK
-    middle = LagRange(metric, median(ends.measured for ends in known), median(ends.best for ends in known))
-    return Entry(bounded(short_value(metric, middle.measured), is_bound=False, lag_bound=middle.bound), middle.measured)
+    measured = median(of_run.measured for of_run in ranges)
+    without_lag = median(of_run.best for of_run in ranges)
+    lag_bound = LagRange(metric, measured, without_lag).bound
+    return Entry(bounded(short_value(metric, measured), is_bound=False, lag_bound=lag_bound), measured)
 
 
-def _range(run_cell: RunCell, metric: str) -> LagRange | None:
-    """None unless the cell covers a single fault that overlaps no other, whose harm would be in the value too."""
+def _value_during_fault(run_cell: RunCell, metric: str) -> LagRange | None:
+    """A run's metric during the cell's fault, as measured and as it might be without the machine's lag.
+
+    None unless the cell covers a single fault that overlaps no other, whose harm would be in the value too.
+    """
     rows = run_cell.step_rows
     labels = [label for row in rows for step in row.steps for label in step.labels]
     if len(rows) != 1 or len(labels) != 1:
         return None
     (row,) = rows
-    if row.in_force or any(row.steps[0].key in later.in_force for later in run_cell.impact.rows):
+    begins_during_another = bool(row.in_force)
+    lasts_into_another = any(row.steps[0].key in later.in_force for later in run_cell.impact.rows)
+    if begins_during_another or lasts_into_another:
         return None
     return lag_range(PhaseMetric(metric, None, "during", labels[0]).name, [run_cell.summary])

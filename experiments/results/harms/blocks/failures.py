@@ -13,28 +13,33 @@ from splitbrain.experiments.results.harms.cells.statements import outage_clauses
 from splitbrain.experiments.results.harms.cells.words import FEW, length_text
 from splitbrain.experiments.results.store.harms import Harm
 
-FAILED = "failed_requests"  # `failed` is a metric, with another meaning
+FAILED = "failed_requests"  # the group's name; `failed` is taken by a metric with another meaning
 NO_ANSWERS = "no_answers"
 
 
 def failed_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
-    """The count of failures. It also stands beside an outage in which none failed, since all requests waited."""
+    """The count of failed requests, and that of failed deliveries if there are any.
+
+    Beside an outage the count stands even if it is 0, which tells that all requests waited for the outage's end.
+    """
     if not any(cell.on("failed") or cell.on("outage") for cell in cells):
         return
     requests, deliveries = zip(*map(_requests_and_deliveries, cells), strict=True)
     has_deliveries = any(entry.number for entry in deliveries)
     failed = single_column(FAILED, "failed requests" if has_deliveries else "failed", requests)
-    yield failed._replace(remarks=tuple(_partial_failures(cells)))
+    yield failed._replace(remarks=tuple(_failure_remarks(cells)))
     if has_deliveries:
         yield single_column("failed_deliveries", "failed deliveries", deliveries)
 
 
 def _requests_and_deliveries(cell: BlockCell) -> tuple[Entry, Entry]:
+    """A design's entries for its failed requests and for its failed deliveries."""
     failures = cell.on("failed")
     if failures is None:
         return cell.unharmed("failed"), cell.unharmed("failed")
     requests, deliveries = requests_of_clients(failures), deliveries_of(failures)
-    # The medians of the two parts need not add up. As in the cell, the total stands for a part that is alone.
+    # All three counts are medians over the seeds, so the two parts need not add up to the total. If one part is 0,
+    # the other shows the total, which is the number that the cell states.
     if not deliveries:
         return cell.of_runs(count_entry(failures.total), failures.runs), count_entry(0)
     if not requests:
@@ -42,8 +47,11 @@ def _requests_and_deliveries(cell: BlockCell) -> tuple[Entry, Entry]:
     return cell.of_runs(count_entry(requests), failures.runs), cell.of_runs(count_entry(deliveries), failures.runs)
 
 
-def _partial_failures(cells: Sequence[BlockCell]) -> Iterator[Remark]:
-    """Who failed and when, unless the time without answers or the count says all of that."""
+def _failure_remarks(cells: Sequence[BlockCell]) -> Iterator[Remark]:
+    """Remarks on whose requests failed, and when.
+
+    A design gets none if its outage accounts for the failures, or if they are few and not those of particular users.
+    """
     for index, cell in enumerate(cells):
         failures = cell.on("failed")
         if cell.design_cell is None or failures is None or cell.design_cell.absorbed_failures:
@@ -73,7 +81,7 @@ def outage_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
     designs = [_outage_clauses(cell) for cell in cells]
     if any(design.harms for design in designs):
         everyone = {group for cell in cells for group in cell.users}
-        group = Group(NO_ANSWERS, "no answers", columns=(), remarks=tuple(_outage_times(designs)))
+        group = Group(NO_ANSWERS, "no answers", columns=(), remarks=tuple(_outage_remarks(designs)))
         yield by_users.with_columns(group, designs, everyone, length_entry)
 
 
@@ -87,11 +95,13 @@ def length_entry(outage: Harm) -> Entry:
     return Entry(bounded(length_text(outage.length_ms or 0), is_bound=outage.lasts_to_end), outage.length_ms)
 
 
-def _outage_times(designs: Sequence[Clauses]) -> Iterator[Remark]:
-    """What a length does not say about an outage."""
+def _outage_remarks(designs: Sequence[Clauses]) -> Iterator[Remark]:
+    """What a length does not say: that an outage never ended, began after the heal, or came in bursts."""
     for index, design in enumerate(designs):
         for harm in design.harms:
-            whose = f" {design.wording.whom(harm).as_receivers or 'for everyone'}" if len(design.harms) > 1 else ""
+            whose = ""
+            if len(design.harms) > 1:  # the remark must say which of the outages it means
+                whose = f" {design.wording.whom(harm).as_receivers or 'for everyone'}"
             if harm.lasts_to_end:
                 yield Remark(index, f"no answers{whose} to the end")
             if design.wording.came_after_heal(harm):

@@ -7,7 +7,7 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from splitbrain.experiments.results.harms.blocks.arranged import Band, Row, arranged
-from splitbrain.experiments.results.harms.blocks.bands import LEAST_NAME_WIDTH, MOST_NAME_WIDTH
+from splitbrain.experiments.results.harms.blocks.bands import MOST_NAME_WIDTH, widest_name
 from splitbrain.experiments.results.harms.blocks.block import Block, Style
 from splitbrain.experiments.results.harms.blocks.widths import GAP, column_widths, folded, width_of
 from splitbrain.experiments.results.harms.table.layout import wrapped
@@ -36,19 +36,22 @@ def _wrapped(text: str, width: int) -> list[str]:
 
 
 class _BandLayout:
-    """The widths of a band's columns. A name that is too long for the first gets a line of its own."""
+    """Draws a band: the designs' names on the left, and then its columns. All widths are in characters."""
 
     def __init__(self, band: Band, width: int) -> None:
         self._band = band
         self._width = width
-        sizes = [cell_len(name) for name in (band.corner, *(row.name for row in band.rows))]
-        wanted = max([LEAST_NAME_WIDTH, *(size for size in sizes if size <= MOST_NAME_WIDTH)])
-        is_folded = wanted + width_of(band.groups, is_folded=False) > width
-        room = min(width // 2, width - width_of(band.groups, is_folded=is_folded))
-        if max(sizes) > room:  # some name needs its own line anyway
-            room = min(room, MOST_NAME_WIDTH)
-        self._name_width = max([LEAST_NAME_WIDTH, *(size for size in sizes if size <= room)])
-        self._widths = [column_widths(group, is_folded=is_folded) for group in band.groups]
+        name_widths = [cell_len(name) for name in (band.corner, *(row.name for row in band.rows))]
+        # Titles are folded into several lines only if they would not fit beside the names of ordinary length.
+        unfolded_width = widest_name(name_widths, at_most=MOST_NAME_WIDTH) + width_of(band.groups, is_folded=False)
+        is_folded = unfolded_width > width
+        self._widths_by_group = [column_widths(group, is_folded=is_folded) for group in band.groups]
+
+        # Longer names may use what the groups leave, up to half of the line, but only if all of them fit then.
+        name_room = min(width // 2, width - width_of(band.groups, is_folded=is_folded))
+        if max(name_widths) > name_room:
+            name_room = min(name_room, MOST_NAME_WIDTH)
+        self._name_width = widest_name(name_widths, at_most=name_room)
 
     def lines(self) -> list[Text]:
         lines = self._head_lines()
@@ -60,12 +63,13 @@ class _BandLayout:
         """The titles of the groups, and below them the heads of their columns."""
         lines_by_group = []
         group_widths = []
-        for group, widths in zip(self._band.groups, self._widths, strict=True):
+        for group, widths in zip(self._band.groups, self._widths_by_group, strict=True):
             group_width = sum(widths) + GAP * (len(widths) - 1)
             heads = [folded(printable(column.head), width) for column, width in zip(group.columns, widths, strict=True)]
             lines_by_group.append(folded(printable(group.title), group_width) + _side_by_side(heads, widths))
             group_widths.append(group_width)
         lines = [_padded("", self._name_width) + line for line in _side_by_side(lines_by_group, group_widths)]
+        # The corner stands above the names: in the last line of the heads if it fits, and else below that.
         corner = printable(self._band.corner)
         if lines and cell_len(corner) <= self._name_width:
             lines[-1] = corner + lines[-1][cell_len(corner) :]
@@ -75,9 +79,10 @@ class _BandLayout:
 
     @property
     def _column_widths(self) -> list[int]:
-        return [width for widths in self._widths for width in widths]
+        return [width for widths in self._widths_by_group for width in widths]
 
     def _row_lines(self, row: Row) -> list[Text]:
+        """The name, and beside it the entries or the words. A name that is too long gets a line above them."""
         name = printable(row.name)
         indent = " " * (self._name_width + GAP)
         start = _padded(name, self._name_width)

@@ -25,7 +25,7 @@ def _table(band: Band) -> Iterator[str]:
     heads = []
     for group in band.groups:
         heads += [f"{group.title}: {column.head}" if column.head else group.title for column in group.columns]
-    heads = heads or [""]
+    heads = heads or [""]  # words such as `no harm` need a column, even in a block without groups
     yield table_row((band.corner, *heads))
     yield table_row(["---"] * (1 + len(heads)))
     for row in band.rows:

@@ -15,7 +15,11 @@ TITLE = "usual latency"
 
 
 def latency_groups(designs: Sequence[Impact]) -> Iterator[Group]:
-    """A column for each set of users whose latencies are close. Its narrower forms have ranges over the regions."""
+    """The median latency, with a column for each set of users whose latencies are close in every design.
+
+    The narrower form has a column for each kind of request, with a range over the regions. It is the only form if the
+    sets are too many. `designs` has what each design's users get without a fault.
+    """
     waits_ms = [dict(design.usual_waits_ms) for design in designs]
     everyone = {group for of_design in waits_ms for group in of_design}
     if not everyone:
@@ -49,18 +53,19 @@ def _by_kind_of_request(designs: Sequence[Impact]) -> Group:
 
 
 def _entry(design: Impact, users: Collection[UserGroup]) -> Entry:
+    """The range of some users' median latencies. Its number, by which a table is sorted, is the highest of them."""
     waits_ms = [wait_ms for group, wait_ms in design.usual_waits_ms if group in users]
     return Entry(usual_range_text(design, users), max(waits_ms)) if waits_ms else BLANK
 
 
 def throughput_groups(designs: Sequence[Impact]) -> Iterator[Group]:
-    """A column for each workload that is a closed loop."""
+    """A column for each workload that is a closed loop: its clients wait for each answer before they send again."""
     rates_ops_s = [design.usual_throughputs_ops_s for design in designs]
     workloads = list(dict.fromkeys(workload for of_design in rates_ops_s for workload in of_design))
-    has_several = len({group.workload for design in designs for group in design.users}) > 1
+    has_several_workloads = len({group.workload for design in designs for group in design.users}) > 1
     columns = []
     for workload in workloads:
         entries = (rate_entry(of_design[workload]) if workload in of_design else BLANK for of_design in rates_ops_s)
-        columns.append(Column(workload if has_several else "", tuple(entries)))
+        columns.append(Column(workload if has_several_workloads else "", tuple(entries)))
     if columns:
         yield Group(USUAL_THROUGHPUT, "throughput", tuple(columns))

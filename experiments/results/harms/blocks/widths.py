@@ -8,8 +8,8 @@ from rich.cells import cell_len
 from splitbrain.experiments.results.harms.blocks.block import Column, Group
 
 GAP = 2  # spaces between two columns
-MOST_HEAD_LINES = 3
-LONGEST_UNFOLDED = 6  # characters, as in `eu, us`
+MOST_HEAD_LINES = 3  # of a folded title or head
+LONGEST_UNFOLDED = 6  # characters; a head as short as `eu, us` is never folded
 
 
 def width_of(groups: Iterable[Group], *, is_folded: bool) -> int:
@@ -18,7 +18,7 @@ def width_of(groups: Iterable[Group], *, is_folded: bool) -> int:
 
 
 def column_widths(group: Group, *, is_folded: bool) -> list[int]:
-    """The last column also has the room that the group's title needs."""
+    """The width of each column of a group. If the title is wider than all of them, the last one grows to match."""
     widths = [_column_width(column, is_folded=is_folded) for column in group.columns]
     if widths:
         under_title = sum(widths) + GAP * (len(widths) - 1)
@@ -31,6 +31,10 @@ def _column_width(column: Column, *, is_folded: bool) -> int:
 
 
 def _head_width(head: str, *, is_folded: bool) -> int:
+    """The width of a title or a head. Folded, it is that of the longest word, or more if that takes too many lines.
+
+    For example, `lowest throughput` takes 17 characters, and 10 if it is folded.
+    """
     if not is_folded or len(head) <= LONGEST_UNFOLDED:
         return cell_len(head)
     width = max(map(cell_len, head.split()), default=0)

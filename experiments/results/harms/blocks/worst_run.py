@@ -11,7 +11,7 @@ from splitbrain.experiments.results.harms.cells.stated import worst_failures, wo
 
 
 def worst_run_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
-    """`64 records lost, 900 failed`. The narrower form has it in remarks."""
+    """A column with entries such as `64 records lost, 900 failed`. In a narrow block they are remarks."""
     texts = [", ".join(_of_worst_run(cell.design_cell)) if cell.design_cell else "" for cell in cells]
     if any(texts):
         group = single_column("worst_run", "worst run", (Entry(text) if text else BLANK for text in texts))
@@ -20,6 +20,7 @@ def worst_run_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
 
 
 def _of_worst_run(design_cell: DesignCell) -> Iterator[str]:
+    """The worst losses, failures and outage of any run, each only if it is far worse than the median."""
     for loss in worst_losses(design_cell.with_own_phrase):
         yield grave_text(loss.harm)
     if (failures := design_cell.on("failed")) and (most_failed := worst_failures(failures)):

@@ -1,0 +1,185 @@
+"""The limits in a block's layout and entries, with a case on each side of each."""
+
+import pytest
+from msgspec.structs import replace
+from support.stores.made_harms import EVERYONE, grave, harm, result, run, users
+
+from splitbrain.experiments.results.harms.blocks.answers import slowest_groups, throughput_groups
+from splitbrain.experiments.results.harms.blocks.arranged import arranged
+from splitbrain.experiments.results.harms.blocks.bands import bands_of
+from splitbrain.experiments.results.harms.blocks.block import (
+    BLANK,
+    ZERO,
+    Block,
+    Column,
+    Entry,
+    Group,
+    Remark,
+    results_group,
+    single_column,
+)
+from splitbrain.experiments.results.harms.blocks.by_users import _is_harmed_in_half_of_runs
+from splitbrain.experiments.results.harms.blocks.cell import BlockCell
+from splitbrain.experiments.results.harms.blocks.cluster import _without_lost_later
+from splitbrain.experiments.results.harms.blocks.during import _has_slow_requests
+from splitbrain.experiments.results.harms.blocks.failures import failed_groups, outage_groups
+from splitbrain.experiments.results.harms.blocks.lines import block_lines
+from splitbrain.experiments.results.harms.blocks.user_sets import named_user_sets
+from splitbrain.experiments.results.harms.blocks.usual import latency_groups
+from splitbrain.experiments.results.harms.blocks.widths import column_widths
+from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.results.store.timeline import UserGroup
+
+
+def column(title, *texts):
+    return single_column(title, title, map(Entry, texts))
+
+
+def block(designs, *groups, **more):
+    return Block("title", tuple(designs), groups, words=("",) * len(designs), **more)
+
+
+def cells(*harms):
+    """A design for each harm."""
+    return [BlockCell(result(of_design)) for of_design in harms]
+
+
+def texts(group):
+    return {column.head: [entry.text for entry in column.entries] for column in group.columns}
+
+
+@pytest.mark.parametrize(
+    ("title", "unfolded", "folded"),
+    [("lowest throughput", 17, 10), ("eu, us", 6, 6), ("eu, usa", 7, 3), ("aa bb cc", 8, 2), ("aa bb cc dd", 11, 5)],
+)
+def test_a_long_title_folds_into_at_most_three_lines(title, unfolded, folded):
+    group = column(title, "1")
+    assert (column_widths(group, is_folded=False), column_widths(group, is_folded=True)) == ([unfolded], [folded])
+
+
+def test_the_last_column_grows_to_the_width_of_the_title():
+    group = Group("", "x" * 12, (Column("a", (Entry("123"),)), Column("bb", (Entry("1"),))))
+    assert column_widths(group, is_folded=False) == [3, 7]
+
+
+@pytest.mark.parametrize(("together", "width", "bands"), [(0, 34, 1), (0, 33, 2), (2, 28, 1), (2, 27, 2), (1, 28, 2)])
+def test_names_give_up_their_room_only_if_that_keeps_groups_together(together, width, bands):
+    of_two_groups = block(["n" * 10], column("a", "x" * 10), column("b", "x" * 10), together=together)
+    assert len(bands_of(of_two_groups, width)) == bands
+
+
+@pytest.mark.parametrize(
+    ("name", "entry", "width", "has_own_line"),
+    [(30, 3, 60, False), (30, 3, 59, True), (10, 28, 40, False), (10, 29, 40, True)],
+)
+def test_a_name_has_its_own_line_if_it_needs_half_the_width_or_the_room_of_entries(name, entry, width, has_own_line):
+    lines = block_lines(block(["n" * name], column("a", "x" * entry)), width)
+    assert (lines[2].plain == "n" * name) == has_own_line
+
+
+@pytest.mark.parametrize(("merges_rows", "names"), [(True, ["a"]), (False, ["a", "b"])])
+def test_a_further_band_has_only_the_designs_with_entries(merges_rows, names):
+    groups = column("first", *["x" * 12] * 3), single_column("second", "second", [Entry("y" * 12), ZERO, BLANK])
+    first, second = arranged(block("abc", *groups, merges_rows=merges_rows), 20).bands
+    assert [row.name for row in second.rows] == names
+    assert [row.name for row in first.rows] == (["every design"] if merges_rows else ["a", "b", "c"])
+
+
+@pytest.mark.parametrize(("others", "is_rest"), [(9, True), (10, False)])
+def test_only_a_majority_is_called_the_others(others, is_rest):
+    entries = ["same"] * 10 + [str(index) for index in range(others)]
+    (band,) = arranged(block([f"d{index}" for index in range(len(entries))], column("a", *entries))).bands
+    assert (band.rows[-1].name == "the other 10") == is_rest
+
+
+@pytest.mark.parametrize(
+    ("length", "others", "is_short"), [(29, 1, False), (30, 1, True), (30, 3, True), (30, 4, False)]
+)
+def test_a_long_list_of_designs_becomes_all_but_a_few(length, others, is_short):
+    designs = ["x" * 29, "y" * length, *"abcd"[:others]]
+    (remark,) = arranged(block(designs, remarks=(Remark(0, "slow"), Remark(1, "slow")))).remarks
+    assert remark.startswith("all but a") == is_short
+
+
+def test_the_narrow_form_of_checks_has_the_worst_result_and_names_those_that_do_not_pass():
+    passes, unknown, fails = Entry("passes", 0), Entry("unknown", style="unsure"), Entry("fails", 1, "bad")
+    columns = [Column("x", (BLANK, passes, unknown)), Column("y", (passes, unknown, fails))]
+    narrow = results_group("check", columns).narrower
+    assert texts(narrow) == {"": ["passes", "unknown", "fails"]}
+    assert narrow.remarks == (Remark(1, "y: unknown"), Remark(2, "x: unknown"), Remark(2, "y: fails"))
+
+
+@pytest.mark.parametrize(("regions", "has_columns"), [(6, True), (7, False)])
+def test_users_get_at_most_six_columns(regions, has_columns):
+    everyone = [UserGroup(f"r{index}", "register", "read") for index in range(regions)]
+    assert (named_user_sets(everyone, lambda *_: False) is not None) == has_columns
+
+
+@pytest.mark.parametrize(("harmed", "columns"), [(2, 3), (3, 3), (4, 4), (5, 1)])
+def test_spared_users_have_a_column_beside_two_harmed_sets_and_five_share_one(harmed, columns):
+    (group,) = outage_groups(cells(*(harm(who=(who,), is_total=True) for who in EVERYONE[:harmed])))
+    assert len(group.columns) == columns
+
+
+def test_an_outage_of_some_users_has_three_forms():
+    (group,) = outage_groups(cells(harm(who=users("eu"), is_total=True)))
+    by_users, named, bare = group.forms
+    assert list(texts(by_users).values()) == [["2 s"], ["0"]]
+    assert (texts(named), texts(bare)) == ({"": ["2 s in eu"]}, {"": ["2 s"]})
+    assert [len(form.remarks) for form in group.forms] == [0, 0, 1]
+
+
+@pytest.mark.parametrize(("count", "who", "remarks"), [(4, EVERYONE, 0), (5, EVERYONE, 1), (4, users("eu"), 1)])
+def test_a_few_failures_get_a_remark_only_if_they_are_of_particular_users(count, who, remarks):
+    (group,) = failed_groups(cells(harm(share=0.1, count=count, who=who)))
+    assert (texts(group), len(group.remarks)) == ({"": [str(count)]}, remarks)
+
+
+def test_the_wide_form_of_a_throughput_has_a_remark_only_for_that_of_some_users():
+    rates = {"wait_ms": 50, "throughput_ops_s": 40, "usual_throughput_ops_s": 400}
+    (wide,) = throughput_groups(cells(harm("slow", **rates), harm("slow", who=users("eu"), **rates)))
+    assert [[remark.design for remark in form.remarks] for form in wide.forms] == [[1], [0, 1]]
+    assert [texts(form)[""][0] for form in wide.forms] == ["40/s for 2 s", "40/s"]
+
+
+def test_a_design_without_slow_answers_is_as_usual_unless_its_requests_failed():
+    (group,) = slowest_groups([*cells(harm("slow", wait_ms=500), harm(share=0.5)), BlockCell(result())])
+    assert texts(group)[""][1:] == ["-", "as usual"]
+
+
+@pytest.mark.parametrize(("acknowledged", "text"), [(2, "unknown"), (3, "none found")])
+def test_a_loss_of_which_some_items_have_no_row_may_be_of_any(acknowledged, text):
+    loss = grave("lost", item="write", count=3, is_lower_bound=True, acknowledged_by_row=((0, acknowledged),))
+    assert _without_lost_later(loss, BlockCell(result(loss))).text == text
+
+
+def test_an_entry_counts_its_runs_only_if_some_lack_the_harm():
+    cell = BlockCell(whole([run(), run(), run()]))
+    assert [cell.of_runs(Entry("7"), count).text for count in range(4)] == ["7", "7 in 1/3 runs", "7 in 2/3 runs", "7"]
+
+
+@pytest.mark.parametrize(("in_eu_ms", "numbers"), [(14, [14]), (15, [10, 15])])
+def test_usual_latencies_share_a_column_while_they_are_close_and_sort_by_the_highest(in_eu_ms, numbers):
+    waits_ms = tuple((group, in_eu_ms if group in users("eu") else 10) for group in EVERYONE)
+    (group,) = latency_groups([replace(run().summary.impact, usual_waits_ms=waits_ms)])
+    assert sorted(column.entries[0].number for column in group.columns) == numbers
+
+
+@pytest.mark.parametrize(("regions", "is_harmed"), [(("eu", "us"), True), (("eu", "us", "us"), False)])
+def test_users_count_as_harmed_if_they_are_in_half_of_the_runs(regions, is_harmed):
+    outages = whole([run(harm(who=users(region), is_total=True)) for region in regions]).on("outage")
+    assert _is_harmed_in_half_of_runs(outages, frozenset(users("eu"))) == is_harmed
+
+
+@pytest.mark.parametrize(
+    ("count", "function", "is_slow"), [(4, "read", False), (5, "read", True), (5, DELIVERY, False)]
+)
+def test_the_percentiles_of_a_fault_need_five_slow_requests_that_are_no_deliveries(count, function, is_slow):
+    (cell,) = cells(harm("slow", count=count, wait_ms=500, who=(UserGroup("eu-west-1", "register", function),)))
+    assert _has_slow_requests(cell) == is_slow
+
+
+def test_an_outage_that_never_ends_has_a_remark():
+    (group,) = outage_groups(cells(harm(is_total=True), harm(is_total=True, lasts_to_end=True)))
+    assert group.remarks == (Remark(1, "no answers to the end"),)
