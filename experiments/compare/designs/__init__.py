@@ -1,12 +1,24 @@
-"""The table of three or more designs.
+"""The table of three or more designs. Start with table.py.
 
-of_group.py       compares the designs of one group
-table.py          the table as data (values.py: its values and columns; notes.py: the lines below it)
-rows.py           a row for each design (cases.py: its runs under each failure)
-columns.py        the columns for programs (case_values.py: the value of one case; worst_case.py: of a row's worst)
-shown_columns.py  the columns that people see (time_served.py: one for closed loops)
-worst_seed.py     when a median is not enough
-best.py           the best values of a column (fewer_answers.py: the designs that merely look fast)
-order.py          sorts the table (criteria.py: by what)
-screen.py         all that a view shows: the blocks (blocks.py), the table (whole_runs.py), and absent_harms.py
+Terms
+    design       a side of the comparison; it has one row, or one for each point if the sides share several
+    failure      a scenario with faults, such as `machine down`, or a variant that differs only in its faults
+    place        where a failure was tried, such as the leader or a region
+    case         the runs of one row under one failure at one place, one for each seed; a *calm* case has no fault
+    value        what a row shows in a column: the median over the seeds of a case, usually of its worst case
+    cell         what the table of harms says of a design, such as `no answers 2 s` (`results/harms/cells/`)
+    block        a small table with a row for each design, as a view draws it (`results/harms/blocks/`)
+    closed loop  clients that wait for each answer before they send again; an *open loop* sends at a fixed rate
+    lag          delay that the machine which ran the experiment added, and that is not the design's
+
+Files
+    of_group.py       compares the designs of one group
+    table.py          the table as data (values.py: its values and columns; notes.py: the lines below it)
+    rows.py           a row for each design (cases.py: its runs under each failure)
+    columns.py        the columns for programs (case_values.py: the value of a case; worst_case.py: of the worst)
+    shown_columns.py  the columns that people see (time_served.py: one for closed loops)
+    worst_seed.py     when a median is not enough
+    best.py           the best values of a column (fewer_answers.py: the designs that merely look fast)
+    order.py          sorts the table (criteria.py: by what)
+    screen.py         all that a view shows: the blocks (blocks.py), the table (whole_runs.py), and absent_harms.py
 """

@@ -1,4 +1,7 @@
-"""Names the harms that no design has. They have no column, and a reader can't tell that from not being measured."""
+"""Names the harms that no design has.
+
+Such a harm has no column, so without this line a reader could think that it was not measured.
+"""
 
 from collections.abc import Sequence
 
@@ -30,12 +33,13 @@ def absent_harms_line(all_harms: Sequence[DesignHarms]) -> str:
     # A few harmed requests may be in no cell, but they are in the metrics.
     if any(of_run[ANSWERED] < 1 for of_run in metrics):
         occurring.add("failed")
-    if any(of_run.get(STALE) != 0 for of_run in metrics):
+    if any(of_run.get(STALE) != 0 for of_run in metrics):  # a run without the metric may have had stale reads
         occurring.add("stale")
     titles = [title for topic, title in TITLES.items() if topic not in occurring]
     return f"in every run: {', '.join(titles)}" if titles else ""
 
 
 def _is_in_doubt(cell: HarmCell) -> bool:
+    """Whether a harm may have gone unseen: the cell says `unknown`, or the machine ran late."""
     was_late = cell.design_cell is not None and any(run_cell.machine_late for run_cell in cell.design_cell.run_cells)
     return was_late or any(statement.aspect == "unknown" for statement in cell.statements)

@@ -1,11 +1,25 @@
-"""Finds the best values in a column of the table of designs, which screens highlight."""
+"""Finds the best values in a column of the table of designs, which screens highlight.
+
+The best median wins, and so does any that reads the same. Notes count only beside a 0, where they tell that some runs
+had the harm: `0` beats `0 (worst 9 s)`, but `5 s` ties with `5 s (worst 9 s)`. Nothing is highlighted where that
+would mislead, and the second best then does not move up.
+"""
 
 from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from splitbrain.experiments.compare.designs.fewer_answers import answering_fewer
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.values import SLOW, DesignColumn, Value
 from splitbrain.experiments.measure.metric_name import MetricName
+
+
+class _Rank(NamedTuple):
+    """A key that sorts values by their median. The other fields only break ties between medians of 0."""
+
+    median: float | None
+    has_note: bool = False
+    worst: float = 0  # the value of the worst seed
 
 
 def with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
@@ -24,51 +38,57 @@ def with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
 
 
 def favours_fewer_answers(column: DesignColumn) -> bool:
-    """Whether a column covers only the answered requests."""
+    """Whether a column covers only the answered requests, so that a design can look good by answering few."""
     return column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_")
 
 
 def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[DesignRow]) -> list[int]:
-    """The rows that have the best value, or read the same. If none of those may win, the second best does not."""
+    """The indexes of the rows to highlight. `rivals` has the values that compete, by the index of their row."""
+    if len({_text_that_competes(value) for value in rivals.values()}) == 1:
+        return []  # all read the same
     # A lower bound can't win, since the true value may be any larger.
     exact = {index: value for index, value in rivals.items() if not value.is_bound}
-    if not exact or len({_text_that_competes(value) for value in rivals.values()}) == 1:
+    if not exact:
         return []
     best_of = max if column.better == "higher" else min
     best = best_of(exact.values(), key=_rank)
-    if any(value.without_lag is not None and _may_beat(value.without_lag, best, column) for value in rivals.values()):
-        return []  # a value that is mostly lag neither wins nor loses
+    if any(_may_be_best_without_lag(value, best, column) for value in rivals.values()):
+        return []  # the machine's lag may have decided the order
     tied = [index for index, value in exact.items() if _reads_the_same(value, best)]
     if any(exact[index].is_bad and not exact[index].number for index in tied):
-        return []  # every row has a loss, which a best median of 0 would deny
+        return []  # even the best row has a loss in some run, which a highlighted 0 would deny
 
     if favours_fewer_answers(column):
         only_looking_fast = answering_fewer(rivals.keys(), rows)
         tied = [index for index in tied if index not in only_looking_fast]
         if all(exact[index].number != best.number for index in tied):
-            return []
+            return []  # those that are left only round to the best value
     return [index for index in tied if _may_win(rows[index], column)]
 
 
-def _may_beat(number: float, best: Value, column: DesignColumn) -> bool:
+def _may_be_best_without_lag(value: Value, best: Value, column: DesignColumn) -> bool:
+    """Whether a value is mostly due to lag, and might otherwise be at least as good as the best."""
+    if value.without_lag is None:
+        return False
     assert best.number is not None  # only such values compete
-    return number >= best.number if column.better == "higher" else number <= best.number
+    if column.better == "higher":
+        return value.without_lag >= best.number
+    return value.without_lag <= best.number
 
 
 def _text_that_competes(value: Value) -> str:
-    """Medians compete. The worst seed counts only beside a 0, for the reason that `_rank` gives."""
+    """A value's text with its note, and with its worst seed only if the median is 0."""
     return value._replace(worst=None).whole_text if value.number else value.whole_text
 
 
-def _rank(value: Value) -> tuple[float | None, bool, float]:
-    """A key that sorts values by number. A median of 0 with a note has runs above 0, of which the worst decides."""
+def _rank(value: Value) -> _Rank:
     if value.number:
-        return value.number, False, 0
-    return value.number, bool(value.whole_note), value.worst.value.number if value.worst else 0
+        return _Rank(value.number)
+    return _Rank(value.number, has_note=bool(value.whole_note), worst=value.worst.value.number if value.worst else 0)
 
 
 def _reads_the_same(value: Value, best: Value) -> bool:
-    """Whether a value ties with the best. Notes count only beside a 0, for the reason that `_rank` gives."""
+    """Whether a value ties with the best. Beside a 0, the notes must be the same too."""
     if value.text != best.text:
         return False
     return bool(value.number) or value.whole_note == best.whole_note

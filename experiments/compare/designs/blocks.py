@@ -17,7 +17,7 @@ from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.results.survival.fault_variants import as_scenario
 from splitbrain.experiments.results.survival.harm_table import harm_table
 
-MOST_BLOCKS = 12  # of failures at their places; beyond that, each failure gets one
+MOST_BLOCKS = 12  # with more rows of harms than this, all the places of a failure share one block
 
 
 class DesignHarms(NamedTuple):
@@ -29,21 +29,22 @@ class DesignHarms(NamedTuple):
 
     @property
     def has_many_places(self) -> bool:
+        """Whether a block for each failure at each place would be too many to read."""
         return len(self.table.rows) > MOST_BLOCKS and any(row.where for row in self.table.rows)
 
 
 def design_harms_of(table: DesignTable) -> list[DesignHarms]:
-    """One entry, unless the sides share several variants, or only some of them ran under scenarios."""
+    """The tables of harms, usually one. Rows share one if they have the same point, and all or none have scenarios."""
     corner, names = table.short_names
-    indexes_by_kind: dict[tuple[str, bool], list[int]] = {}
+    indexes_by_table: dict[tuple[str, bool], list[int]] = {}
     for index, row in enumerate(table.rows):
-        indexes_by_kind.setdefault((row.point, row.has_failures), []).append(index)
-    entries = []
-    for indexes in indexes_by_kind.values():
+        indexes_by_table.setdefault((row.point, row.has_failures), []).append(index)
+    all_harms = []
+    for indexes in indexes_by_table.values():
         rows = tuple(table.rows[index] for index in indexes)
         designs = tuple(names[index] for index in indexes)
-        entries.append(DesignHarms(rows, corner, _harm_table(rows)._replace(designs=designs)))
-    return entries
+        all_harms.append(DesignHarms(rows, corner, _harm_table(rows)._replace(designs=designs)))
+    return all_harms
 
 
 def all_blocks(harms: DesignHarms) -> list[Block]:
@@ -52,10 +53,10 @@ def all_blocks(harms: DesignHarms) -> list[Block]:
 
 
 def shown_blocks(harms: DesignHarms) -> list[Block]:
-    """The same, unless the places of the failures make them too many to read."""
+    """The blocks that people see: `all_blocks`, or if those are too many, one for each failure at its worst places."""
     if not harms.has_many_places:
         return all_blocks(harms)
-    blocks = blocks_of(harms.table._replace(rows=()))
+    blocks = blocks_of(harms.table._replace(rows=()))  # only those without a fault
     for _, of_failure in groupby(harms.table.rows, key=lambda row: (row.names, row.titles)):
         rows = list(of_failure)
         blocks.append(worst_place_block(rows, harms.table) if len(rows) > 1 else block_of(rows[0], harms.table))
@@ -63,7 +64,7 @@ def shown_blocks(harms: DesignHarms) -> list[Block]:
 
 
 def _completed(block: Block, harms: DesignHarms) -> Block:
-    """A block with what only the table of designs knows."""
+    """A block with what only the table of designs knows: the point, the corner, and where the first leaders were."""
     if block.title == CALM:
         block = block._replace(remarks=(*block.remarks, *_first_leaders(harms.rows)))
     point = harms.rows[0].point
@@ -71,9 +72,11 @@ def _completed(block: Block, harms: DesignHarms) -> Block:
 
 
 def _harm_table(rows: Sequence[DesignRow]) -> HarmTable:
+    """The table of harms, with a row for each step of the schedule, or for each failure if there are several."""
     runs_by_letter = {row.letter: _runs_of(row) for row in rows}
     if not rows[0].has_failures:
         return table_by_fault(runs_by_letter)
+    # A variant that differs only in its faults is treated as a scenario.
     for letter, runs in runs_by_letter.items():
         runs_by_letter[letter] = [Run(plan if plan.scenario else as_scenario(plan), summary) for plan, summary in runs]
     return harm_table(table_of(runs_by_letter))
@@ -84,7 +87,7 @@ def _runs_of(row: DesignRow) -> list[Run]:
 
 
 def _first_leaders(rows: Sequence[DesignRow]) -> Iterator[Remark]:
-    """The latency of a region depends on whether it has the leader."""
+    """Remarks such as `first leader in eu`, since a region's latency depends on whether it has the leader."""
     for index, row in enumerate(rows):
         if regions := first_leaders(_runs_of(row)):
             yield Remark(index, f"first leader in {regions}")

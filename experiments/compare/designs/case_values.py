@@ -1,6 +1,7 @@
 """Reads one value of the table of designs from a case: the runs of one design under one failure, one for each seed.
 
 A case also has *cells*, those of the table of harms (`harms/cells/`), which state such things as `no answers 2 s`.
+Each such *phrase* is a `TopicHarms` as data.
 Outages, slowness and losses are read from the cells, seed by seed. A value is the median over all seeds.
 """
 
@@ -50,15 +51,18 @@ class _Format(Protocol):
 
 
 def metric_value(name: str, case: Case) -> Value:
-    """The median of a metric over the seeds. It is a bound if it is mostly lag."""
+    """The median of a metric over the seeds that have it.
+
+    It is written as a bound if it is mostly due to the machine's lag, or if it counts lost writes and may miss some.
+    """
     summaries = [summary for _, summary in case.runs if name in summary.metrics]
     seed_values = [SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)) for run in summaries]
-    value = _median_value(seed_values, _like_metric(name))
+    value = _median_value(seed_values, _format_of(name))
 
-    ends = lag_range(name, summaries) if any(map(has_lag, summaries)) else None
-    if ends and ends.bound:
-        text = bounded(metric_text(name, ends.measured), is_bound=value.is_bound, lag_bound=ends.bound)
-        value = value._replace(text=text, without_lag=ends.best)
+    lag = lag_range(name, summaries) if any(map(has_lag, summaries)) else None
+    if lag and lag.bound:
+        text = bounded(metric_text(name, lag.measured), is_bound=value.is_bound, lag_bound=lag.bound)
+        value = value._replace(text=text, without_lag=lag.best)
     if name == LOST and not all(counts_all_losses(seed_value.summary.metrics) for seed_value in seed_values):
         text = f"at least {value.text}" if value.number else NONE_FOUND
         value = value._replace(text=text, is_bound=True)
@@ -68,7 +72,7 @@ def metric_value(name: str, case: Case) -> Value:
 def refused_value(case: Case) -> Value:
     """The share of requests that a service refused."""
     seed_values = [SeedValue(summary, refused_share(summary)) for _, summary in case.runs]
-    return _median_value(seed_values, _like_metric(ANSWERED))
+    return _median_value(seed_values, _format_of(ANSWERED))
 
 
 def time_served_value(shares_by_run: Mapping[str, float | None], case: Case) -> Value:
@@ -77,17 +81,17 @@ def time_served_value(shares_by_run: Mapping[str, float | None], case: Case) -> 
     for _, summary in case.runs:
         if (share := shares_by_run[summary.run]) is not None:
             seed_values.append(SeedValue(summary, share))
-    return _of_some_runs(_median_value(seed_values, _like_metric(ANSWERED)), len(seed_values), case)
+    return _of_some_runs(_median_value(seed_values, _format_of(ANSWERED)), len(seed_values), case)
 
 
 def failed_value(case: Case) -> Value:
-    """The requests that were due and got no answer. The cells leave out those that fail without a fault too."""
+    """The number of requests without an answer, sent or not. Unlike the cells, it includes the usual failures."""
     seed_values = []
     for _, summary in case.runs:
         metrics = summary.metrics
         if ANSWERED in metrics:
-            due = metrics.get("operations", 0) + metrics.get("unsent", 0)
-            seed_values.append(SeedValue(summary, round(due * (1 - metrics[ANSWERED]))))
+            requests = metrics.get("operations", 0) + metrics.get("unsent", 0)
+            seed_values.append(SeedValue(summary, round(requests * (1 - metrics[ANSWERED]))))
     return _of_some_runs(_median_value(seed_values, _count_text), len(seed_values), case)
 
 
@@ -96,18 +100,19 @@ def slow_value(case: Case) -> Value:
     seed_values = []
     for index, (_, summary) in enumerate(case.runs):
         slow_requests = sum(_slow_requests(cell.run_cells[index]) for cell in case.cells)
+        # The share stays at most 1, and a run without requests has 0.
         all_requests = max(1, slow_requests, summary.metrics.get("operations", 0))
         seed_values.append(SeedValue(summary, slow_requests / all_requests))
-    return _median_value(seed_values, _like_metric(STALE))
+    return _median_value(seed_values, _format_of(STALE))  # another share that is often tiny
 
 
 def _slow_requests(run_cell: RunCell) -> int:
-    """A harm with a throughput is that of a closed loop, and `lowest_rate_value` shows it."""
+    """The slow requests of open loops. A harm with a throughput is of a closed loop: see `lowest_rate_value`."""
     return sum(harm.count for harm in run_cell.of_kinds("slow") if harm.throughput_ops_s is None)
 
 
 def lowest_rate_value(case: Case) -> Value:
-    """The lowest throughput of a closed loop that the case's cells state, or else that of the whole run."""
+    """The lowest throughput of a closed loop: the least of that during a harm, the usual one and the whole run's."""
     seed_values = []
     for index, (_, summary) in enumerate(case.runs):
         run_cells = [cell.run_cells[index] for cell in case.cells]
@@ -118,7 +123,7 @@ def lowest_rate_value(case: Case) -> Value:
         if rates_ops_s:
             whole_run_ops_s = summary.metrics.get(THROUGHPUT, inf)
             seed_values.append(SeedValue(summary, min(*rates_ops_s, whole_run_ops_s)))
-    return _median_value(seed_values, _like_metric(THROUGHPUT))
+    return _median_value(seed_values, _format_of(THROUGHPUT))
 
 
 def _harmed_rates_ops_s(run_cell: RunCell) -> list[float]:
@@ -145,7 +150,8 @@ def _median_value(seed_values: Sequence[SeedValue], text_of: _Format) -> Value:
     )
 
 
-def _like_metric(name: str) -> _Format:
+def _format_of(name: str) -> _Format:
+    """Writes a number in the unit and with the precision of a metric."""
     return lambda number, is_bound: bounded(metric_text(name, number), is_bound=is_bound)
 
 
@@ -168,12 +174,14 @@ def outage_value(case: Case) -> Value:
             outages.append(outage)
             seed_values.append(SeedValue(summary, outage.length_ms, outage.harm.lasts_to_end))
         elif summary.impact and summary.impact.users:
-            seed_values.append(SeedValue(summary, 0))
+            seed_values.append(SeedValue(summary, 0))  # a run without users can't tell, and is left out
     value = _median_value(seed_values, _length_text)
     if value.number:
         harms = [outage.harm for outage in outages]
-        value = value.noted(outages[0]._replace(harm=median_harm(harms)).whom)
-        bursts = median_count([harm.bursts for harm in harms] + [0] * (len(seed_values) - len(harms)))
+        median_outage = outages[0]._replace(harm=median_harm(harms))
+        value = value.noted(median_outage.whom)
+        seeds_without_outage = len(seed_values) - len(harms)
+        bursts = median_count([harm.bursts for harm in harms] + [0] * seeds_without_outage)
         if bursts > 1:
             value = value.noted(f"{bursts:,} bursts")
     return _of_some_runs(value, len(seed_values), case)
@@ -199,6 +207,7 @@ def loss_value(loss: ItemHarm, case: Case) -> Value:
     phrase = phrases[0]
     if phrase.harm.is_unknown:
         return _of_some_runs(Value(f"{phrase.total:,} may be" if phrase.total else UNKNOWN), phrase.runs, case)
+    # The median over all seeds may be 0, so the value also has the median of only the runs that have the loss.
     as_in_cell = _count_text(phrase.total, is_bound=phrase.harm.is_lower_bound)
     where_lost = median(in_run.total for in_run in phrase.by_run)
     value = value._replace(is_bad=True, where_lost=where_lost, text_where_lost=as_in_cell)
@@ -209,7 +218,7 @@ def loss_value(loss: ItemHarm, case: Case) -> Value:
 
 
 def _loss_of_seed(loss: ItemHarm, run_cell: RunCell) -> SeedValue | None:
-    """None if the run can't tell, or did not look."""
+    """One run's count of a kind of loss or doubling; None if the run can't tell, or did not look."""
     harms = [harm for harm in run_cell.harms if item_harm_of(harm) == loss]
     if proven := [harm for harm in harms if not harm.is_unknown]:
         return SeedValue(

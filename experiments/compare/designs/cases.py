@@ -40,11 +40,16 @@ class Case(NamedTuple):
 
     @property
     def periods(self) -> Sequence[DesignCell]:
-        """Its cells, with one for all steps together. Without faults, that has what follows a change of load."""
+        """The cells in which to look for the longest outage. All steps share one, so that their outages add up.
+
+        A scenario without faults also gets a cell for the whole run, since a change of load can cause an outage too.
+        """
         if self.is_by_step:
             return periods_of(self.runs)
         first_plan, _ = self.runs[0]
-        return self.cells if first_plan.chaos else [*self.cells, whole(self.runs)]
+        if first_plan.chaos:
+            return self.cells
+        return [*self.cells, whole(self.runs)]
 
 
 def cases_by_letter(runs_by_letter: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
@@ -75,7 +80,7 @@ def _split_by_failure(runs: Sequence[StoredRun], *, variants_are_failures: bool)
         elif variants_are_failures:
             failure = str(run.plan.variant)
         else:
-            failure = ""
+            failure = ""  # all runs go into one list
         runs_by_failure.setdefault(failure, []).append(Run(run.plan, run.summary))
     return list(runs_by_failure.values())
 
@@ -86,6 +91,7 @@ def _cases_by_step(runs_by_letter: Mapping[str, list[Run]]) -> dict[str, list[Ca
     The sides share one table of harms, because its rows depend on all their schedules.
     """
     table = table_by_fault(runs_by_letter)
+    # The rows FAULTS and BEYOND_CALM are of no single step.
     step_titles = ", ".join(row.title for row in table.rows if row.title not in (FAULTS, BEYOND_CALM))
     request_rows = [row for row in table.all_rows if row is not table.checks]
     cases = {}

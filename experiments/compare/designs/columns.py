@@ -28,7 +28,7 @@ from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, OUT
 from splitbrain.experiments.results.store import StoredRun, Summary
 
 SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
-LEAST_WITH_SLOWNESS = 5  # sides; releases have these columns from so many on
+LEAST_SIDES_FOR_SLOWNESS = 5  # with fewer, the JSON of releases has no columns on slowness, and that must not change
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 
 
@@ -81,7 +81,10 @@ def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
 
 
 def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """What the users got: availability, outages and latency, and further columns where they tell something."""
+    """What the users got: availability, outages and latency, and further columns where they tell something.
+
+    The argument `metric` only lends a column its unit, and the smallest change that matters.
+    """
     yield metric_column(ANSWERED, rows)
     refused = worst_case_column("refused_share", "refused", rows, case_values.refused_value, metric=ANSWERED)
     if refused.occurs:
@@ -91,7 +94,7 @@ def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     yield metric_column(P99, rows)
     if _throughputs_differ(rows):
         yield metric_column(THROUGHPUT, rows)
-    if len({row.letter for row in rows}) >= LEAST_WITH_SLOWNESS:
+    if len({row.letter for row in rows}) >= LEAST_SIDES_FOR_SLOWNESS:
         yield from _slowness_columns(rows)
     stale = metric_column(STALE, rows)
     if stale.differs:
@@ -115,7 +118,11 @@ def _has_harmed_throughput(summary: Summary) -> bool:
 
 
 def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False) -> DesignColumn:
-    """A metric in each row's worst case; or in its calm case, if it measures a design's cost and not a harm."""
+    """A metric in each row's worst case, or in its calm case if it says what a design costs when nothing fails.
+
+    The metrics in OF_CALM_RUN are always such costs, and `is_cost` makes another one. If there are no calm cases to
+    read a cost from, it has the worst case too.
+    """
     plans = [run.plan for run in runs_in(rows)]
     title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
     better = metric_definition(name).better

@@ -1,4 +1,8 @@
-"""What the table of designs can be sorted by: its columns, the settings, and any metric of its runs."""
+"""What the table of designs can be sorted by: its columns, the settings, and any metric of its runs.
+
+A *criterion* is one such thing. The *drawing* is the table as people see it, a `Block` that `whole_runs` makes. It has
+some columns that the table lacks, such as those of the worst seeds.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
@@ -20,8 +24,9 @@ from splitbrain.experiments.results.overview.readings import ANSWERED, P50, P99
 from splitbrain.experiments.results.store.listed_plans import no_such_name
 from splitbrain.experiments.text.bad_request import BadRequest
 
+# The best outcome sorts first.
 OUTCOME_RANKS = {"better": 0, "trade": 1, BASELINE: 2, "undecided": 4, "worse": 5}
-LIKE_BASELINE = 3  # the rank of any other outcome
+LIKE_BASELINE = 3  # the rank of any other outcome, between `baseline` and `undecided`
 ALIASES = {
     "available": ANSWERED,
     "p50": P50,
@@ -33,7 +38,7 @@ ALIASES = {
     "on": "fabric",
     "ok": "result",
 }
-"""Names that work whatever the titles are. Most are those of `list`."""
+"""Names that work whatever the titles are. Most are those of the command `list`."""
 
 
 class Criterion(NamedTuple):
@@ -43,15 +48,18 @@ class Criterion(NamedTuple):
     title: str
     values: Sequence[Any]  # comparable with each other; None where a row has none
     is_higher_better: bool = False
-    favours_fewer_answers: bool = False
-    column: DesignColumn | None = None  # that shows the values
+    favours_fewer_answers: bool = False  # whether a design can look good in it by answering few requests
+    column: DesignColumn | None = None  # the column that shows the values, if there is one
 
 
 def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
-    """By each name and title, what can be read from a table and from its drawing by `whole_runs`."""
-    # The shown columns come first: under scenarios, their p99 is another than that for programs.
+    """The criteria of a table and of its drawing, by each word that `--sort` takes for them.
+
+    If two claim the same word, a name wins over a title, and a title over a heading in the drawing.
+    """
+    # The shown columns come first. Under scenarios they have the p99 without a fault, and the JSON has the worst one.
     of_table = [*map(_of_column, (*table.shown, *table.columns)), *_of_settings(table), *_of_results(table)]
-    of_table += _of_origins(table.rows)
+    of_table += _of_list_command(table.rows)
     criteria: dict[str, Criterion] = {}
     for criterion in of_table:
         criteria.setdefault(criterion.name, criterion)
@@ -63,7 +71,10 @@ def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
 
 
 def find_criterion(name: str, table: DesignTable, criteria: Mapping[str, Criterion]) -> Criterion:
-    """One of the `criteria`, or else a metric or a setting that the table lacks. Raises BadRequest."""
+    """The criterion that a user means by a name. Raises BadRequest if there is none.
+
+    In this order, it is one of the `criteria`, another spelling of one, a metric of the runs, or a setting's path.
+    """
     if name in criteria:
         return criteria[name]
     metrics = metric_names(runs_in(table.rows))
@@ -88,7 +99,7 @@ def criterion_of_heading(group: Group, column: Column, criteria: Mapping[str, Cr
 
 
 def _heading(group: Group, column: Column) -> str:
-    """As in Markdown."""
+    """The heading of a drawn column, as in Markdown: `worst seed: p99`."""
     return f"{group.title}: {column.head}" if column.head else group.title
 
 
@@ -112,18 +123,23 @@ def _of_setting(path: str, title: str, texts: Sequence[str]) -> Criterion:
 
 
 def _of_results(table: DesignTable) -> Iterator[Criterion]:
-    """The outcome, and the number of checks and of expectations that fail, and then of those that are unknown."""
+    """The criteria `outcome`, `checks` and `expectations`.
+
+    The last two sort by how many fail, and then by how many have no known result.
+    """
     yield Criterion(OUTCOME, OUTCOME, [OUTCOME_RANKS.get(row.outcome, LIKE_BASELINE) for row in table.rows])
     for kind in ("check", "expectation"):
         counts = []
         for index in range(len(table.rows)):
             values = [column.values[index] for column in table.shown if column.kind == kind]
-            counts.append((sum(value.is_bad for value in values), sum(value.number is None for value in values)))
+            failing = sum(value.is_bad for value in values)
+            unknown = sum(value.number is None for value in values)
+            counts.append((failing, unknown))
         yield Criterion(f"{kind}s", f"{kind}s", counts)
 
 
-def _of_origins(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
-    """The columns of `list` that mean something for a design."""
+def _of_list_command(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
+    """The columns of the command `list` that mean something for a design."""
     values_by_name: dict[str, Sequence[Any]] = {
         "name": [row.usual_index for row in rows],
         "when": [min(run.origin.created_ns for run in row.runs) for row in rows],
@@ -138,7 +154,7 @@ def _of_origins(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
 
 
 def _of_drawing(table: DesignTable, drawn: Block) -> Iterator[tuple[str, Criterion]]:
-    """Each column of the drawing, at any width. Some exist only there, such as the usual latency of some users."""
+    """Each column that the drawing has at any width, with its heading."""
     shown = {column.name: column for column in table.shown}
     for widest in drawn.groups:
         for group in widest.forms:
@@ -147,6 +163,7 @@ def _of_drawing(table: DesignTable, drawn: Block) -> Iterator[tuple[str, Criteri
 
 
 def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) -> Criterion:
+    """`source` is the table's column that the drawn one shows; None if only the drawing has it."""
     heading = _heading(group, column)
     numbers = [entry.number for entry in column.entries]
     if source is None:
@@ -159,6 +176,6 @@ def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) 
         )
     if group.name != WORST_SEED:
         return _of_column(source)
-    # A worst seed is blank if it is much like the median.
+    # A worst seed is blank if it is much like the median, so such a row is sorted by its median.
     numbers = [median if worst is None else worst for worst, median in zip(numbers, source.numbers, strict=True)]
     return _of_column(source)._replace(name=heading, title=heading, values=numbers)

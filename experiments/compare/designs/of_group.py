@@ -1,4 +1,4 @@
-"""Compares the designs of one group, for the commands and pages that show a group."""
+"""Compares the designs of one group of runs, such as those of one `run` or `sweep`, for commands and pages."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -37,14 +37,15 @@ def table_of_sides(
     Args:
         usual: the values that the sides' names leave out, if the caller has named them among more designs.
     """
-    # Only a comparison has a table, so a single design meets itself.
+    # Only a comparison has a table, so a single design is compared with itself, and the second row is dropped.
     comparison = compare_sides(sides if len(sides) > 1 else [sides[0], sides[0]], metrics=metrics, with_shift=False)
     if usual is not None and comparison.names:
         comparison = replace(comparison, names=comparison.names._replace(usual=tuple(usual)))
     table = design_table(comparison)
     if len(sides) > 1:
         return table
-    return table.with_rows([0])._replace(rows=(table.rows[0]._replace(title=name_sides(sides).titles[0]),))
+    only_row = table.rows[0]._replace(title=name_sides(sides).titles[0])
+    return table.with_rows([0])._replace(rows=(only_row,))
 
 
 def verdict_record(comparison: Comparison) -> dict[str, Any]:

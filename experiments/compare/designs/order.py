@@ -1,4 +1,8 @@
-"""Sorts the table of designs. Its baseline, outcomes and best values are settled before, so they don't change."""
+"""Sorts the table of designs. Its baseline, outcomes and best values are settled before, so they don't change.
+
+A latency covers only the answered requests. So in such a column, rows are sorted first by their *tier*, which is later
+for a design that answers clearly fewer requests (`fewer_answers.py`), and only then by their value.
+"""
 
 from collections.abc import Collection, Sequence
 from functools import cached_property
@@ -28,7 +32,7 @@ class Orders:
         self.criteria = criteria_of(table, drawn)
 
     def criterion(self, key: SortKey) -> Criterion:
-        """Raises BadRequest."""
+        """What a key sorts by. Raises BadRequest if its name is unknown."""
         if key.name not in self.criteria:
             self.criteria[key.name] = find_criterion(key.name, self.table, self.criteria)
         return self.criteria[key.name]
@@ -37,7 +41,7 @@ class Orders:
         """The indexes of the rows in the order of these keys. Equal rows are in the usual order."""
         rows = self.table.rows
         indexes = sorted(range(len(rows)), key=lambda index: rows[index].usual_index)
-        for key in reversed(keys):
+        for key in reversed(keys):  # each sort is stable, so the first key decides most
             criterion = self.criterion(key)
             tiers = self._tiers if criterion.favours_fewer_answers else ()
             indexes = sorted_indexes(indexes, criterion.values, is_descending=key.is_descending, tiers=tiers)
@@ -49,8 +53,8 @@ class Orders:
         note = f"sorted by {', then by '.join(phrases)}"
         if any(self.criterion(key).favours_fewer_answers for key in keys) and any(self._tiers):
             names = self.table.short_names.names
-            last = dict.fromkeys(names[index] for index in self.indexes(keys) if self._tiers[index])
-            note += f"; {FEWER_ANSWERS}: {listed(list(last), most=MOST_NAMED)}"
+            demoted = dict.fromkeys(names[index] for index in self.indexes(keys) if self._tiers[index])
+            note += f"; {FEWER_ANSWERS}: {listed(list(demoted), most=MOST_NAMED)}"
         return note
 
     @cached_property
@@ -65,7 +69,7 @@ def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:
     """
     orders = Orders(table, design_screen(table).table)
     keys = sort_keys(options, orders.criteria)
-    sorted_by: dict[str, bool] = {}
+    sorted_by: dict[str, bool] = {}  # by the name of each key, whether it descends
     for key in keys:
         criterion = orders.criterion(key)
         sorted_by.setdefault(criterion.name, key.is_descending)
@@ -87,7 +91,7 @@ def failures_by_row(table: DesignTable) -> list[list[str]]:
 
 
 def _with_column(table: DesignTable, column: DesignColumn) -> DesignTable:
-    """The table with a column for people and for programs, unless they have it."""
+    """The table with a column that it is sorted by, if it does not show that yet. The JSON then has it too."""
     if all(other.name != column.name for other in table.shown):
         table = table._replace(shown=(*table.shown, column))
         if all(other.name != column.name for other in table.columns):
@@ -96,7 +100,10 @@ def _with_column(table: DesignTable, column: DesignColumn) -> DesignTable:
 
 
 def _without_repeated_losses(columns: Sequence[DesignColumn], *, kept: Collection[str]) -> tuple[DesignColumn, ...]:
-    """A metric and a loss may count the same anomaly under different names. The metric stays, as the user named it."""
+    """The columns without any loss whose numbers a metric repeats, unless its name is in `kept`.
+
+    The column `writes lost` and a metric may count the same anomaly. The metric stays, since the user named it.
+    """
     counts = [column.numbers for column in columns if anomaly_of_metric(column.name)]
     shown = []
     for column in columns:
@@ -107,7 +114,10 @@ def _without_repeated_losses(columns: Sequence[DesignColumn], *, kept: Collectio
 
 
 def _hidden_losses(table: DesignTable) -> list[DesignColumn]:
-    """The columns of losses that gave way to the metrics that the user chose."""
+    """The columns of losses that occur, but are not shown because the user chose the metrics or sorted by an anomaly.
+
+    A sorted table shows them again, so that no design ranks first with a loss that can't be seen.
+    """
     if not table.is_requested and not any(map(anomaly_of_metric, table.sorted_by)):
         return []
     shown = {column.name for column in table.shown}

@@ -31,14 +31,14 @@ class DesignRow(NamedTuple):
     letter: str
     title: str
     label: str  # the part of the title that is no setting
-    words: Sequence[str]  # the settings in the title, none left out
+    words: Sequence[str]  # its settings, such as `nodes=5`, even those that a shortened title leaves out
     point: str  # the variant or matrix point of this row; empty if each side has one row
     runs: Sequence[StoredRun]
     cases: Sequence[Case]
     verdict: SideVerdict | None  # None for the baseline
     not_run: Sequence[str]  # the titles of the failures that only other rows ran under
     is_spared: bool  # whether the baseline ran under a failure that this row did not
-    kept_runs: int = 0  # of its side, after the filters
+    kept_runs: int = 0  # the runs of its side that the user's filters kept
     filtered_out: int = 0  # the runs of its side that the filters left out
     usual_index: int = 0  # its index before the table is sorted
 
@@ -66,7 +66,7 @@ class _Point(NamedTuple):
     """The rows of one point, which have the same baseline."""
 
     name: str  # empty if this is the only point
-    parts: Sequence[Comparison]  # one for each scenario of the point
+    parts: Sequence[Comparison]  # the comparisons at this point, one for each scenario
     runs_by_letter: Mapping[str, Sequence[StoredRun]]
 
 
@@ -84,9 +84,9 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
     cases = cases_by_letter(point.runs_by_letter)
     verdicts = _verdicts_by_letter(comparison, point)
     failures = {letter: _failure_titles(runs) for letter, runs in point.runs_by_letter.items()}
-    all_failures: dict[str, str] = {}
+    titles_of_all_failures: dict[str, str] = {}
     for side_failures in failures.values():
-        all_failures |= side_failures
+        titles_of_all_failures |= side_failures
 
     rows = []
     for index in names.order:
@@ -103,7 +103,7 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
             runs=point.runs_by_letter[letter],
             cases=cases[letter],
             verdict=verdicts.get(letter),
-            not_run=[title for name, title in all_failures.items() if name not in failures[letter]],
+            not_run=[title for name, title in titles_of_all_failures.items() if name not in failures[letter]],
             is_spared=any(name not in failures[letter] for name in failures["a"]),
             kept_runs=len(side.runs),
             filtered_out=side.filtered_out,

@@ -24,8 +24,10 @@ WORST_PLACES = "a failure's block has each design at its worst place; `show` has
 
 
 class DesignScreen(NamedTuple):
+    """What a view shows of many designs, from top to bottom."""
+
     blocks: Sequence[Block]  # none without faults
-    table: Block
+    table: Block  # the table of whole runs
     notes: Sequence[str]
     order_note: str = ""  # empty unless the user sorted the table
 
@@ -39,7 +41,7 @@ class DesignScreen(NamedTuple):
         was_short = False
         for block in self.blocks:
             of_block = block_lines(block, width)
-            is_short = not block.groups and len(set(block.words)) == 1
+            is_short = not block.groups and len(set(block.words)) == 1  # such as `kill: no harm`
             if lines and not (is_short and was_short):
                 lines.append(Text())
             lines += of_block
@@ -63,11 +65,12 @@ class DesignScreen(NamedTuple):
 
 
 def design_screen(table: DesignTable) -> DesignScreen:
-    """Without faults, the table of whole runs is the only one."""
+    """The screen of a table. Without faults it has no blocks, and the table takes over the calm block's columns."""
     all_harms = design_harms_of(table)
     blocks = [block for harms in all_harms for block in shown_blocks(harms)]
     notes = [*_notes_on_blocks(all_harms), *table.notes]
     if all(block.title == CALM for block in blocks) and len(all_harms) == 1:
+        # A user who chose the metrics gets no further columns.
         calm = blocks[0] if blocks and not table.is_requested else None
         return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note)
     title = ALL_SCENARIOS if any(row.has_failures for row in table.rows) else WHOLE_RUNS
@@ -87,7 +90,7 @@ def _notes_on_blocks(all_harms: Sequence[DesignHarms]) -> list[str]:
 
 def table_document(comparison: Comparison) -> dict[str, Any]:
     """The key `table` of the JSON: the table of whole runs, and its `blocks`. Their rows are never merged."""
-    if (names := comparison.names) and names.untagged:
+    if (names := comparison.names) and names.untagged:  # the JSON has the titles without the runs' tags
         comparison = replace(comparison, names=names._replace(titles=names.untagged))
     table = design_table(comparison, with_outcomes=True)
     blocks = []

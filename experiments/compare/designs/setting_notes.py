@@ -1,4 +1,11 @@
-"""The notes that complete the names of designs: the usual settings, and the unusual ones that a name doesn't show."""
+"""The notes that complete the names of designs.
+
+A name leaves out the settings that have their *usual* value. One note lists those values, and others mend the names
+that would then mislead:
+
+    unless a row says otherwise: nodes=3
+    big has nodes=5
+"""
 
 from collections.abc import Sequence
 
@@ -29,6 +36,7 @@ def unsaid_words(titles: Sequence[str], settings: Sequence[Setting], usual: Sequ
     for setting in with_usual_value:
         for index, word in enumerate(setting.words):
             is_unusual = setting.values[index] != LACKING and word not in usual
-            if is_unusual and f" {word} " not in f" {titles[index]} ":
+            is_in_title = f" {word} " in f" {titles[index]} "  # with the spaces, `nodes=5` is not in `nodes=50`
+            if is_unusual and not is_in_title:
                 unsaid[index].append(word)
     return unsaid

@@ -17,19 +17,25 @@ from splitbrain.experiments.results.harms.blocks.failures import FAILED
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, P99, STALE, as_in_cells
 
 TIME_SERVED = "time_served_share"
-ONLY_IN_BLOCKS = (SLOW, "lowest_ops_s")
-IN_BLOCKS_OF_SCENARIOS = (NO_ANSWERS, "refused_share", STALE)  # their worst values would be of different scenarios
+ONLY_IN_BLOCKS = (SLOW, "lowest_ops_s")  # the names of columns that the blocks make needless
+# These are left to the blocks if there are scenarios, since each row's worst value might be of another one.
+IN_BLOCKS_OF_SCENARIOS = (NO_ANSWERS, "refused_share", STALE)
 
 
 def shown_columns(
     rows: Sequence[DesignRow], columns: Sequence[DesignColumn], requested: Sequence[str]
 ) -> list[DesignColumn]:
-    """Those of the `columns` for programs that people need too, with the losses and other anomalies first."""
+    """The columns for people, made from the `columns` for programs. Losses and other anomalies come first.
+
+    If the user `requested` metrics, all columns stay. Otherwise the metrics that the experiment's file names stay,
+    the availability is adapted to the kind of loop, and what the blocks show better is left out.
+    """
     if requested:
         return [_with_short_title(column) for column in columns]
     named = judged_metrics(runs_in(rows))
     has_scenarios = any(row.has_failures for row in rows)
-    like_cells = as_in_cells((column.name for column in columns), (run.summary for run in runs_in(rows)))
+    # A metric on stale reads is left out if the blocks mean something else by that word.
+    agreeing_with_blocks = as_in_cells((column.name for column in columns), (run.summary for run in runs_in(rows)))
     shown: list[DesignColumn] = []
     for column in columns:
         if column.name == ANSWERED:
@@ -38,15 +44,15 @@ def shown_columns(
                 shown += _failed_in_all(rows)
         elif column.name in named:
             shown.append(column._replace(is_named=True))
-        elif column.name == P99 and has_scenarios:
+        elif column.name == P99 and has_scenarios:  # like the p50 beside it, it is then of the run without a fault
             shown.append(with_best(metric_column(P99, rows, is_cost=True), rows))
-        elif column.name in like_cells and not _is_needless(column, has_scenarios=has_scenarios):
+        elif column.name in agreeing_with_blocks and not _is_needless(column, has_scenarios=has_scenarios):
             shown.append(column)
     return sorted(map(_with_short_title, shown), key=lambda column: not _counts_anomalies(column))
 
 
 def _with_short_title(column: DesignColumn) -> DesignColumn:
-    """Every percentile of the latency is titled as `p99` is. The JSON keeps the titles of releases."""
+    """A percentile without `latency` in its title: `p95`. The JSON keeps the titles of releases."""
     if not column.name.startswith("latency_p"):
         return column
     return column._replace(title=column.title.removeprefix("latency "), subject=column.subject.removeprefix("latency "))
@@ -76,7 +82,11 @@ def _is_needless(column: DesignColumn, *, has_scenarios: bool) -> bool:
 
 
 def _availabilities(available: DesignColumn, rows: Sequence[DesignRow], *, is_named: bool) -> Iterator[DesignColumn]:
-    """The share of answered requests for open loops, and the share of time served for closed ones."""
+    """Up to two columns: the share of time served for closed loops, and that of answered requests for open ones.
+
+    A closed loop sends little during an outage, so its share of answered requests would flatter it. It shows that share
+    only if the experiment's file names the metric (`is_named`).
+    """
     has_scenarios = any(row.has_failures for row in rows)
     shares_by_run = {run.origin.run: time_served_share(run) for run in runs_in(rows)}
     title = "lowest time served" if has_scenarios else "time served"

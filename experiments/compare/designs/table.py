@@ -18,7 +18,7 @@ from splitbrain.experiments.compare.sides.settings import LACKING, Setting
 T = TypeVar("T")
 
 LEAST_SIDES = 3  # a comparison of fewer sides ends in a sentence, and not in this table
-LONGEST_TITLE = 16  # characters
+LONGEST_TITLE = 16  # characters; if a row's title is longer, all rows may be named by their values alone
 
 
 class ShortNames(NamedTuple):
@@ -37,17 +37,21 @@ class DesignTable(NamedTuple):
     has_outcomes: bool = False  # whether people see them; against a baseline that nobody chose, they say little
     is_requested: bool = False  # whether the user chose the metrics
     sorted_by: Mapping[str, bool] = {}  # by the name of each key, whether it descends
-    order_note: str = ""  # a line that says so
+    order_note: str = ""  # a line that names those keys
     setting_notes: tuple[str, ...] = ()  # those of the notes that complete the rows' titles
 
     @property
     def time_served(self) -> DesignColumn | None:
-        """Its column, if some row has a closed loop. Programs get it apart from those that releases have."""
+        """The column of the time served; None if no row has a closed loop. It is not among the `columns`."""
         return next((column for column in self.shown if column.name == TIME_SERVED), None)
 
     @property
     def short_names(self) -> ShortNames:
-        """The rows' titles; or only their values, if one setting names them all, or their titles are long."""
+        """The names that views give the rows: their titles, or only the values in them.
+
+        `nodes=3 fsync=100ms` becomes `3/100ms`, below the corner `nodes/fsync`. That happens if the titles consist of
+        all settings and nothing else, and either there is only one setting or some title is long.
+        """
         titles = tuple(row.title for row in self.rows)
         words_by_row = zip(*(setting.words for setting in self.settings), strict=True)
         is_by_settings = titles == tuple(map(" ".join, words_by_row))

@@ -12,7 +12,10 @@ from splitbrain.experiments.results.store.harms import DELIVERY
 
 
 def time_served_share(run: StoredRun) -> float | None:
-    """The verdict's `share served` of all a run's closed loops; None if it has none, or can't show it."""
+    """The share of a run's time in which its closed loops were served, as the verdict measures it.
+
+    None if the run has no closed loop, or if its files are missing or can't be read.
+    """
     if not is_closed_loop(run) or run.summary is None or not run.path.exists():
         return None
     try:

@@ -6,8 +6,11 @@ from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.overview.readings import ANSWERED
 from splitbrain.experiments.results.store import Summary
 
+# The names of two columns that are no metrics.
 NO_ANSWERS = "no_answers_ms"
 SLOW = "slow_share"
+
+NEAR_END_SHARE = 0.01  # an availability this close to 0 or 1 is written like any other share
 
 
 class SeedValue(NamedTuple):
@@ -15,7 +18,7 @@ class SeedValue(NamedTuple):
 
     summary: Summary  # of that seed's run
     number: float
-    is_bound: bool = False
+    is_bound: bool = False  # the true value may be larger
     text: str = ""
 
 
@@ -38,13 +41,14 @@ class Value(NamedTuple):
     without_lag: float | None = None  # the best that it could be, if it is mostly due to the machine's lag
     is_bad: bool = False  # a loss, or a check that fails
     is_best: bool = False
-    worst: WorstSeed | None = None
-    where_lost: float | None = None  # of a loss: the median of only the runs that have it
+    worst: WorstSeed | None = None  # None if no seed is much worse than the median
+    # Only for a loss: the median of the runs that have it. Of 0, 0, 0, 10 and 14 that is 12, while `number` is 0.
+    where_lost: float | None = None
     text_where_lost: str = ""
 
     @property
     def exported_number(self) -> float | None:
-        """For JSON and data frames. Releases give a loss as in its cell, and programs test that against 0."""
+        """The number for JSON and data frames. That of a loss is `where_lost`, since programs test it against 0."""
         return self.number if self.where_lost is None else self.where_lost
 
     @property
@@ -98,6 +102,6 @@ class DesignColumn(NamedTuple):
 
 def metric_text(name: str, number: float) -> str:
     """A metric's value with its unit. Availabilities often differ by less than 0.01, so they get a decimal."""
-    if name == ANSWERED and 0.01 < number < 0.99:
+    if name == ANSWERED and NEAR_END_SHARE < number < 1 - NEAR_END_SHARE:
         return f"{number:.1%}"
     return short_value(name, number)

@@ -1,4 +1,4 @@
-"""Draws the table of designs as a block of plain numbers, which follows the blocks of the steps."""
+"""Draws the table of designs as a block. Its numbers are of whole runs, while the blocks above it are of steps."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
@@ -28,7 +28,7 @@ OUTCOME_TEXTS = {"trade": "trade-off"}  # where screens have another word than t
 RUNS_KEPT = "runs kept"
 PASSES = Entry("passes", 0)
 OUTCOME_STYLES: Mapping[str, Style] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
-# By the name of a block's group, that of the table's column on the same thing.
+# For a group of the block without a fault, the table's column that shows the same thing. Both are given by name.
 COUNTERPARTS = {USUAL_LATENCY: P50, USUAL_THROUGHPUT: THROUGHPUT, failures.NO_ANSWERS: NO_ANSWERS, STALE_READS: STALE}
 
 
@@ -44,6 +44,7 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
     if calm:
         named = {column.name for column in columns if column.is_named}
         main_groups = _with_calm(main_groups, calm.groups, named={*named, *table.sorted_by})
+        # A column that a group of the calm block has replaced gets no worst seed.
         columns = [column for column in columns if any(group.name == column.name for group in main_groups)]
     main_groups = [*_runs_kept(table), *main_groups]
     corner, names = table.short_names
@@ -57,7 +58,7 @@ def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None
         doubts=calm.doubts if calm else (),
         corner=corner,
         merges_rows=False,
-        together=0 if calm else len(main_groups),
+        together=0 if calm else len(main_groups),  # the calm block's groups may need a band of their own
     )
 
 
@@ -72,13 +73,13 @@ def _runs_kept(table: DesignTable) -> Iterator[Group]:
 
 
 def with_results_first(block: Block) -> Block:
-    """The table with what qualifies a ranking beside the names, where no narrow screen parts them."""
+    """The table with the runs kept, the checks and the expectations first, so that they stay beside the names."""
     groups = sorted(block.groups, key=lambda group: group.name not in (RUNS_KEPT, "checks", "expectations"))
     return block._replace(groups=tuple(groups))
 
 
-def _drawn(column: DesignColumn) -> Column:
-    """A column that shares its group with others."""
+def _column_in_group(column: DesignColumn) -> Column:
+    """A column that shares its group with others, and so has a head of its own."""
     return Column(column.subject, tuple(map(_entry, column.values)), column.name)
 
 
@@ -87,7 +88,7 @@ def _measured_groups(columns: Sequence[DesignColumn]) -> Iterator[Group]:
     for column in columns:
         if not column.is_calm:
             yield single_column(column.name, column.title, map(_entry, column.values))
-    of_calm = [_drawn(column) for column in columns if column.is_calm]
+    of_calm = [_column_in_group(column) for column in columns if column.is_calm]
     if of_calm:
         yield Group(CALM, CALM, tuple(of_calm))
 
@@ -117,25 +118,31 @@ def _entry(value: Value) -> Entry:
 
 
 def _with_calm(of_table: Sequence[Group], of_calm: Sequence[Group], *, named: Collection[str]) -> list[Group]:
-    """The table's groups with those of the block without a fault.
+    """The table's groups, followed by those of the block without a fault that the table lacks.
 
-    Of two on one thing, the more detailed stays. A `named` metric always does, since an expectation may rest on it.
+    If both have a group on the same thing, the table's stays, unless the block's tells users apart. That one then takes
+    its place, or is added if the metric is `named` by the file or by `--sort`.
     """
     groups = {group.name: group for group in of_table}
     for group in of_calm:
         counterpart = COUNTERPARTS.get(group.name, group.name)
-        if counterpart not in groups or group.is_by_users:
-            groups[group.name if counterpart in named else counterpart] = group
+        if counterpart in groups and not group.is_by_users:
+            continue
+        if counterpart in named:
+            groups[group.name] = group
+        else:
+            groups[counterpart] = group
     return list(groups.values())
 
 
 def _results(table: DesignTable, kind: str) -> Iterator[Group]:
-    """The checks that some run does not pass, or the expectations."""
-    columns = [_drawn(column) for column in table.shown if column.kind == kind]
+    """The group of the checks that some run does not pass, or of such expectations. `kind` says which."""
+    columns = [_column_in_group(column) for column in table.shown if column.kind == kind]
     if not columns:
         return
     group = results_group(kind, columns)
-    if group.narrower:  # it also stands for those that have no column, since they pass wherever they apply
+    if group.narrower:
+        # Its one column sums up all results. A row that has none of the shown ones, but passes its own, passes.
         (worst,) = group.narrower.columns
         entries = []
         for entry, row in zip(worst.entries, table.rows, strict=True):

@@ -14,6 +14,17 @@ class _CaseValue(NamedTuple):
     value: Value
 
 
+class _Badness(NamedTuple):
+    """A key that sorts the worst case last. Each field only breaks the ties of those above it."""
+
+    is_bad: bool  # a loss, or a check that fails
+    number: float  # negated if higher is better
+    where_lost: float  # the loss in the runs that have one
+    is_unknown: bool
+    has_note: bool  # such as `2 of 5 runs`
+    is_calm: bool  # so that no failure is blamed for what also happens without one
+
+
 def worst_case_column(
     name: str,
     title: str,
@@ -35,7 +46,11 @@ def with_worst_seed(median: Value, row: DesignRow, *, better: str, metric: str) 
 
 
 def _value_of_row(row: DesignRow, value_of: Callable[[Case], Value], *, better: str, metric: str) -> Value:
-    """The value of a row's worst case, with the name of its failure, and the worst seed under any failure."""
+    """The value of a row's worst case, with the name of its failure, and the worst seed under any failure.
+
+    `5 s (kill; worst 9 s, cut)` says that the worst median is under `kill`, and the worst seed under `cut`. The first
+    name is left out if all cases read the same, and the second if it would repeat the first.
+    """
     of_all_cases = [_CaseValue(case, value_of(case)) for case in row.cases]
     measured = [of_case for of_case in of_all_cases if of_case.value.text]
     if not measured:
@@ -54,18 +69,17 @@ def _value_of_row(row: DesignRow, value_of: Callable[[Case], Value], *, better: 
     return shown._replace(worst=_worst_seed(seeds, shown, row, better=better, metric=metric))
 
 
-def _badness(of_case: _CaseValue, *, better: str) -> tuple[float, ...]:
-    """A key that sorts the worst case last.
-
-    Among equal numbers, an unknown result is the worse one, and then one with a note such as `2 of 5 runs`. The calm
-    case wins a tie, so that no failure is blamed for what also happens without one.
-    """
+def _badness(of_case: _CaseValue, *, better: str) -> _Badness:
     case, value = of_case
     number = value.number or 0
-    if better == "higher":
-        number = -number
-    is_unknown = value.number is None
-    return value.is_bad, number, value.where_lost or 0, is_unknown, bool(value.note), case.is_calm
+    return _Badness(
+        is_bad=value.is_bad,
+        number=-number if better == "higher" else number,
+        where_lost=value.where_lost or 0,
+        is_unknown=value.number is None,
+        has_note=bool(value.note),
+        is_calm=case.is_calm,
+    )
 
 
 def _failures_text(worst: Case, measured: Sequence[_CaseValue]) -> str:

@@ -10,12 +10,15 @@ from splitbrain.experiments.results.store import StoredRun
 
 
 def is_set_by_arrivals(metric: str, runs: Iterable[StoredRun]) -> bool:
-    """In an open loop, the seed with the lowest throughput may just have drawn the fewest requests."""
+    """Whether a metric is the throughput of open loops. Its worst seed may just have drawn the fewest requests."""
     return metric == THROUGHPUT and not any(map(is_closed_loop, runs))
 
 
 def differs_enough(metric: str, median: float, worst: float) -> bool:
-    """Whether two values are apart by the smallest change of a metric that matters. Beside a 0, any harm does."""
+    """Whether two values are apart by the smallest change of a metric that matters. Beside a median of 0, any does.
+
+    The metric's definition gives that change, as an amount or as a share of the median; by default it is LEAST_SHARE.
+    """
     if worst == median:
         return False
     if median == 0:
