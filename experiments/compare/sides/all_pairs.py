@@ -67,8 +67,8 @@ def _shared_points(
         for point, pair_at_point in split_by_point(baseline, pair).items():
             points.setdefault(point, {})[letter] = pair_at_point
     pair_count = sum(len(pairs) for pairs in points.values())
-    has_several = pair_count > len(whole)
-    return points if has_scenarios or has_several else {}
+    some_side_has_several_points = pair_count > len(whole)
+    return points if has_scenarios or some_side_has_several_points else {}
 
 
 def identical_scenarios(all_pairs: AllPairs) -> list[str]:

@@ -116,7 +116,14 @@ class History:
                     by_path.setdefault(difference.path, change)
         except StoreError:
             return [GroupChange("unreadable")]
-        return sorted(by_path.values(), key=lambda change: (change.name.startswith("chaos."), "." not in change.name))
+        return sorted(by_path.values(), key=_display_rank)
+
+
+def _display_rank(change: GroupChange) -> tuple[bool, bool]:
+    """Nested settings such as `cluster.fsync` come first, then those such as `duration`, and then those of faults."""
+    is_of_fault = change.name.startswith("chaos.")
+    is_top_level = "." not in change.name
+    return is_of_fault, is_top_level
 
 
 def _differences(folders: dict[str, Path], before: _Hashes, after: _Hashes) -> list[Difference]:
@@ -204,9 +211,9 @@ def _digests(group: Sequence[Entry]) -> dict[tuple[str, int], str | None]:
 
 def _setting_text(name: str, before: Any, after: Any) -> str:
     """Such as `fsync 1ms → 7ms`; only the name if a value is too long, even when shortened."""
-    old, new = _short(before), _short(after)
+    old, new = _text_if_short(before), _text_if_short(after)
     if not (old and new) and isinstance(before, str) and isinstance(after, str):
-        old, new = map(_short, short_texts([before, after]))
+        old, new = map(_text_if_short, short_texts([before, after]))
     return f"{name} {old} → {new}" if old and new else name
 
 
@@ -215,7 +222,7 @@ def _axis_text(name: str, before: Sequence[Any], after: Sequence[Any]) -> str:
     phrases = []
     for word, values in (("with", _lacking(after, before)), ("without", _lacking(before, after))):
         if values:
-            text = _short(values) or f"({len(values)})"
+            text = _text_if_short(values) or f"({len(values)})"
             phrases.append(f"{word} {name} {text}")
     return ", ".join(phrases)
 
@@ -224,7 +231,7 @@ def _lacking(values: Sequence[Any], others: Sequence[Any]) -> list[Any]:
     return [value for value in values if value not in others]
 
 
-def _short(value: Any) -> str:
+def _text_if_short(value: Any) -> str:
     """A value as text; empty if it is nested or long."""
     items = value if isinstance(value, list | tuple) else [value]
     is_nested = any(isinstance(item, dict | list) for item in items)

@@ -1,4 +1,7 @@
-"""The titles that sides have in the JSON keys of releases up to ef2f991, by which scripts look them up."""
+"""The titles that sides have in the JSON keys of releases up to ef2f991, by which scripts look them up.
+
+They must never change. The titles that people see are made in `titles.py`.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence

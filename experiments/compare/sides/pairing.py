@@ -2,6 +2,8 @@
 
 A side is requested as `Runs`, a name with its runs. `ready` turns that into a `ComparableSide`: the runs that can be
 compared, and their description (`Side`), which is all that views need. `match` pairs it with the baseline.
+
+A run's *coordinates* are its experiment, variant and fabric, and its value on each axis of the matrix.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -30,7 +32,7 @@ LETTERS = (*ascii_lowercase, *map("".join, product(ascii_lowercase, repeat=2))) 
 BASELINE = "a"  # the letter of the first side, with which all others are compared
 MOST_SIDES = len(LETTERS)
 MOST_RANGES = 4  # in a list of seeds
-PAIR_WORTH = 2  # pairing is abandoned if each side has more than this many unshared seeds per shared one
+PAIR_WORTH = 2  # a seed that both sides ran is worth this many that only one ran, since pairing removes noise
 
 
 class Side(msgspec.Struct, frozen=True, kw_only=True):
@@ -56,7 +58,10 @@ class Runs(NamedTuple):
 
 
 class NewestRuns(list[StoredRun]):
-    """Runs without the superseded ones. The list carries the reasons, since programs unpack a side as a pair."""
+    """A side's runs after some were left out, such as those that newer runs of a tag supersede.
+
+    The list carries the reasons and the count of `Side`, since programs unpack `Runs` as a pair, so it can't grow.
+    """
 
     filtered_out = 0  # pickles of earlier releases lack it
 
@@ -302,10 +307,11 @@ def matrix_point_of(run: StoredRun, shared: Sequence[str]) -> MatrixPoint:
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
     """Find the runs of two sides that can be compared, sorted by seed and matrix point.
 
-    Partners agree in experiment, variant, fabric and each axis of the matrix, except where the sides have no value in
-    common: that is what is being compared. They have the same seed too, unless the sides share few seeds or none.
+    Partners agree in all coordinates, except where the sides have no value in common: that is what is being compared.
+    They have the same seed too, unless each side has more than PAIR_WORTH other seeds for each shared one. So with 2
+    shared seeds and 5 others on each side, only those others are compared, unpaired.
     """
-    shared = _shared(a, b)
+    shared = _shared_coordinates(a, b)
     placed_a, placed_b = _placed(a, shared), _placed(b, shared)
     common_keys = {placed.seed_and_point for placed in placed_a} & {placed.seed_and_point for placed in placed_b}
     common_seeds = {seed for seed, _ in common_keys}
@@ -361,8 +367,11 @@ def coordinates_of(run: StoredRun) -> dict[str, str]:
     return {"experiment": plan.experiment, "variant": plan.variant or "", "fabric": plan.fabric, **axes}
 
 
-def _shared(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> tuple[str, ...]:
-    """The most coordinates, taken in order, in which some run of a agrees with some run of b."""
+def _shared_coordinates(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> tuple[str, ...]:
+    """The coordinates in which partners must agree: each in turn is added, unless no partners would remain.
+
+    For Raft against Paxos, each with 3 and 5 nodes, these are the experiment, the fabric and the number of nodes.
+    """
     of_a = [coordinates_of(run) for run in a]
     of_b = [coordinates_of(run) for run in b]
     shared: tuple[str, ...] = ()

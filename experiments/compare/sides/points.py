@@ -96,7 +96,10 @@ def _settings(run: StoredRun) -> dict[str, str]:
 
 
 def _with_dividing_settings(axes: list[str], a: Sequence[dict[str, str]], b: Sequence[dict[str, str]]) -> list[str]:
-    """Add the settings that divide both sides alike, as when each has a group from before a change and one after."""
+    """Add the settings that divide both sides alike, so that they act as axes of a matrix.
+
+    If each side has runs with `fsync=1ms` from one command and with `fsync=5ms` from another, those are two points.
+    """
 
     def points_of(side: Sequence[dict[str, str]], paths: Sequence[str]) -> set[tuple[str | None, ...]]:
         return {tuple(map(settings.get, paths)) for settings in side}

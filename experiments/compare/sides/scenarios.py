@@ -77,7 +77,7 @@ def cell_records(comparison: Comparison) -> Iterator[dict[str, Any]]:
 
 
 def _gains_and_losses_by_run(comparison: Comparison) -> dict[str, list[Finding]]:
-    """By the id of a run, its side's gains and losses in each part that has the run, without the unearned gains."""
+    """By the id of a run, its side's gains and losses in each part that has the run, except `Finding.is_unearned`."""
     findings_by_run: dict[str, list[Finding]] = {}
     for part in comparison.parts:
         for side in part.sides[1:]:
@@ -91,7 +91,8 @@ def _gains_and_losses_by_run(comparison: Comparison) -> dict[str, list[Finding]]
 def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]) -> dict[str, dict[str, Matched]]:
     """Point -> letter -> runs: the worst place of each side, in the cells where one of them has no partner.
 
-    Without these points, a side's worst place would not be judged if the other side lacks it.
+    If a kill hurts one side most in eu-west-1, where the other has no server, that place would not be judged. So the
+    point `kill at the worst place` compares it with the other side's worst place.
     """
     run_by_id = {run.origin.run: run for _, runs in sides for run in runs}
 

@@ -1,8 +1,15 @@
 """The settings in which some sides differ, each with a short title and the value of each side.
 
-A setting is known by its dotted *path*, such as `system.raft.pre_vote`. Its *owner* is the setting that gives it its
-meaning, here `system` (see `setups.owner_of`). A *product* is a preset that `like` names; settings are *inherited* from
-it. A side may have several designs, such as the variants of one group, and each design has a `Setup`.
+Terms
+    design     what runs have in common apart from their seed and scenario; its `Setup` has its settings. A side may
+               have several, such as the variants of one experiment
+    path       the dotted name of a setting, such as `system.raft.pre_vote`
+    owner      the setting that gives another its meaning, here `system` (see `setups.owner_of`)
+    product    a preset of settings that `like` names, such as etcd; those settings are *inherited*
+    axis       a setting that the `matrix:` of a file varies
+
+Only causes are listed, and not what follows from them. A Raft and a Dynamo differ in `system`, and not also in
+`pre_vote`. An etcd and a Consul differ in `like`, and not also in the `heartbeat` that they inherit.
 """
 
 from collections import Counter
@@ -44,16 +51,26 @@ class Setting(NamedTuple):
         return [f"{self.title}={text}" for text in self.texts]
 
 
+class _Causes(NamedTuple):
+    """What may explain a side's value of a setting. Only sides with equal causes can differ in the setting itself."""
+
+    owner_values: frozenset[str | None] = frozenset()
+    products: frozenset[str] = frozenset()
+
+
 def differing_settings(sides: Sequence[Designs]) -> list[Setting]:
-    """The settings that differ. One that follows from another, as from the system or from `like`, is left out."""
+    """The settings that differ, with the axes last."""
     sides = _shared_designs(sides)
     setups = _all_setups(sides)
     texts_by_path = _differing_texts(sides)
     axes = _axes(sides)
     if axes:
-        # The axes explain whatever differs within a variant, so only the differences between variants remain.
+        # Two sides of one variant differ only through the axes, which are listed as the file wrote them. So of the
+        # other settings, only those that the variant decides are kept.
         variants = [setup.variant for setup in setups]
-        texts_by_path = {path: texts for path, texts in texts_by_path.items() if _follows_from(variants, texts)}
+        texts_by_path = {
+            path: texts for path, texts in texts_by_path.items() if _is_decided_by_variant(variants, texts)
+        }
     axis_paths = [axis.path for axis in axes]
     titles = _titles([*axis_paths, *texts_by_path], setups)
     settings = [Setting(path, titles[path], texts) for path, texts in texts_by_path.items()]
@@ -72,7 +89,8 @@ def _differing_texts(sides: Sequence[Designs]) -> dict[str, tuple[str, ...]]:
     for path in paths:
         values_by_side = _values_by_side(path, sides)
         if not have_same_designs and _common_values(values_by_side):
-            continue  # at most it differs among the designs of a side, which says nothing about the sides
+            # With 3 or 5 nodes on one side and 3 or 7 on the other, the number tells designs apart, and not sides.
+            continue
         if _differs_by_itself(path, sides, values_by_side, is_inherited=path in inherited_paths):
             texts_by_path[path] = _text_of_each_side(values_by_side)
     return texts_by_path
@@ -124,7 +142,8 @@ def _shared_designs(sides: Sequence[Designs]) -> Sequence[Designs]:
 def _values_by_side(path: str, sides: Sequence[Designs]) -> list[list[str]]:
     """For each side, the value of a setting in each of its designs.
 
-    A design without the setting has `none` if it could have it, as with `like`, and otherwise LACKING.
+    A design without the setting has `none` if it could have it, and otherwise LACKING. For `system.raft.like`, a Raft
+    that names no product has `none`, and a Dynamo has LACKING.
     """
     owner = owner_of(path)
     owner_values = set()  # under which the setting occurs: `raft` for `system.raft.pre_vote`
@@ -150,19 +169,19 @@ def _differs_by_itself(
     if all(values == values_by_side[0] for values in values_by_side):
         return False
     owner = owner_of(path)
-    values_by_context: dict[object, set[str]] = {}
+    values_by_causes: dict[_Causes, set[str]] = {}
     for side, values in zip(sides, values_by_side, strict=True):
         owner_values = _values_of_owner(owner, side)
         if owner_values == {None}:
             continue  # the side lacks the owner, so the setting means nothing for it
         if path.startswith(CODE):
-            context = None  # a file of code is its own owner, and depends on nothing else
+            causes = _Causes()  # a file of code is its own owner, and nothing else explains it
         elif is_inherited:
-            context = (owner_values, _products(side))
+            causes = _Causes(owner_values, _products(side))
         else:
-            context = (owner_values, frozenset())
-        earlier_values = values_by_context.setdefault(context, set(values))
-        if earlier_values != set(values):
+            causes = _Causes(owner_values)
+        values_of_first_such_side = values_by_causes.setdefault(causes, set(values))
+        if values_of_first_such_side != set(values):
             return True
     return False
 
@@ -190,7 +209,10 @@ def _common_values(values_by_side: Sequence[list[str]]) -> set[str]:
 
 
 def _text_of_each_side(values_by_side: Sequence[list[str]]) -> tuple[str, ...]:
-    """Each side's values as one text, such as `1ms/5ms`. Those that all sides have are left out, if others remain."""
+    """Each side's values as one text. Those that all sides have are left out, if others remain.
+
+    Sides with the values [1ms, 2ms, 5ms] and [1ms] get `2ms/5ms` and `1ms`.
+    """
     common = _common_values(values_by_side)
     texts = []
     for values in values_by_side:
@@ -200,10 +222,11 @@ def _text_of_each_side(values_by_side: Sequence[list[str]]) -> tuple[str, ...]:
 
 
 def _axes(sides: Sequence[Designs]) -> list[Setting]:
-    """The axes that differ, with their values as written; none unless each side is a point of one group's matrix."""
+    """The axes that differ, with their values as written; none unless each side is one point of the same sweep."""
     setups = _all_setups(sides)
     has_side_with_several_designs = len(setups) > len(sides)
-    if has_side_with_several_designs or len({setup.group for setup in setups}) > 1:
+    are_of_several_commands = len({setup.group for setup in setups}) > 1
+    if has_side_with_several_designs or are_of_several_commands:
         return []
     paths = list(dict.fromkeys(path for setup in setups for path in setup.axes))
     titles = _titles(paths, setups)
@@ -215,7 +238,7 @@ def _axes(sides: Sequence[Designs]) -> list[Setting]:
     return axes
 
 
-def _follows_from(variants: Sequence[str], values: Sequence[str]) -> bool:
+def _is_decided_by_variant(variants: Sequence[str], values: Sequence[str]) -> bool:
     """Whether sides of the same variant always have the same value."""
     return len(set(zip(variants, values, strict=True))) == len(set(variants))
 

@@ -53,7 +53,7 @@ class _CollectedSide:
                 if _scenario_and_seed(run) in self._digests:
                     continue
                 self._digests[_scenario_and_seed(run)] = digest
-            self.runs.append(replace(run, plan=_with_labels_of(self.first_run.plan, run.plan)))
+            self.runs.append(replace(run, plan=_with_design_point_of(self.first_run.plan, run.plan)))
 
     def _has_identical(self, run: StoredRun) -> bool:
         known_digest = self._digests.get(_scenario_and_seed(run))
@@ -166,7 +166,7 @@ def _digest(run: StoredRun) -> str | None:
     return run.summary.digest if run.summary else None
 
 
-def _with_labels_of(first: Plan, plan: Plan) -> Plan:
+def _with_design_point_of(first: Plan, plan: Plan) -> Plan:
     """`plan` with the matrix point and the parameters of `first`, as if the same command had made both.
 
     A sweep, `--set` and an edit of the file can all give one design, but each records it differently in the plan.

@@ -1,14 +1,18 @@
 """Names the sides of a comparison, and the designs in a list or a chart, however they were selected.
 
-A side's *title*, such as `raft nodes=5`, has two parts. Its *label* (`raft`) is its tag, variant, experiment or fabric.
-Its *words* (`nodes=5`) are the settings, faults or code in which it differs from the sides that have the same label.
+A side's *title*, such as `raft nodes=5`, is a label and some words. The *label* (`raft`) is its tag, variant,
+experiment or fabric, and may be empty. Each *word* (`nodes=5`) is a setting, fault or file of code in which it differs
+from its *peers*: the sides with the same label, or all sides if it has none.
+
+If peers differ in many settings, a title leaves out the *usual* values. Four sides that each change at most one of
+three settings are called `usual settings`, `fsync=10ms`, `nodes=5` and `pre_vote=true`.
 
 A *reference* such as `@last~1`, `NAME~1` or an id says nothing to a reader, and moves with the next run. It only names
 sides that differ in nothing.
 """
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.sides.pairing import Runs, seeds_text
@@ -28,8 +32,8 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.marks import read_marks
 from splitbrain.experiments.results.store.naming import steps_back
 
-MOST_IN_ALL = 2  # if more settings differ, a title has only those in which its side is unusual
-MOST_IN_TITLE = 3  # further settings become `and 2 more`
+MOST_ALWAYS_NAMED = 2  # if peers differ in more settings, their titles leave out the usual values
+MOST_IN_TITLE = 3  # words; further ones become `and 2 more`
 SHORTEST_ID_PREFIX = 4  # characters
 USUAL = "usual settings"  # the title of the side that is unusual in nothing
 
@@ -42,7 +46,7 @@ class Names(NamedTuple):
     settings: tuple[Setting, ...]  # all that differ
     words: tuple[tuple[str, ...], ...] = ()  # the settings that describe each side, also if its title has fewer
     usual: tuple[str, ...] = ()  # the values that the titles leave out, such as `fsync=1ms`
-    untagged: tuple[str, ...] = ()  # the titles as the JSON has them, if tags may follow labels: `raft (main)`
+    untagged: tuple[str, ...] = ()  # `raft` for the title `raft (main)`; filled only where tags may follow titles
 
     @property
     def order(self) -> list[int]:
@@ -59,33 +63,40 @@ class Names(NamedTuple):
 
 
 def name_sides(sides: Sequence[Runs]) -> Names:
-    """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
+    """Distinct titles for some sides.
+
+    A name that the user chose is the side's title. Otherwise, a tag that only this side has follows the title if the
+    sides have labels, as in `raft (main)`, and is the title if they have none, as in `main`.
+    """
     designs = [setups_of(side.runs) for side in sides]
     has_labels = any(_labels(designs))
-    chosen = []  # for each side the name that the user gave it, or ""
-    tags = []  # for each side a tag that follows its title, or ""
-    for side, tag in zip(sides, _distinctive_tags(sides), strict=True):
+    chosen_names: dict[int, str] = {}  # by the index of the side
+    trailing_tags: dict[int, str] = {}
+    for index, tag in enumerate(_distinctive_tags(sides)):
+        side = sides[index]
         if side.name and not _is_reference(side):
-            chosen.append(side.name)
-            tags.append("")
-        elif has_labels:
-            chosen.append("")
-            tags.append(tag)
-        else:
-            chosen.append(tag)
-            tags.append("")
+            chosen_names[index] = side.name
+        elif tag and has_labels:
+            trailing_tags[index] = tag
+        elif tag:
+            chosen_names[index] = tag
 
-    seeds = []
-    references = []
-    for side, name in zip(sides, chosen, strict=True):
-        seeds.append(seeds_text([run.plan.seed for run in side.runs]))
-        references.append("" if name else _short_reference(side))
-    numbered = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
-    names = name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbered))
+    chosen = [chosen_names.get(index, "") for index in range(len(sides))]
+    names = name_designs(designs, chosen=chosen, last_resorts=_last_resorts(sides, chosen_names))
     if not has_labels:
         return names
-    tagged = (f"{title} ({tag})" if tag else title for title, tag in zip(names.titles, tags, strict=True))
-    return names._replace(titles=tuple(tagged), untagged=names.titles)
+    titles = list(names.titles)
+    for index, tag in trailing_tags.items():
+        titles[index] += f" ({tag})"
+    return names._replace(titles=tuple(titles), untagged=names.titles)
+
+
+def _last_resorts(sides: Sequence[Runs], with_chosen_name: Container[int]) -> list[list[str]]:
+    """Three ways to tell equal designs apart, each with a text for each side: `seeds 1..5`, `@last`, `@last (2)`."""
+    seeds = [seeds_text([run.plan.seed for run in side.runs]) for side in sides]
+    references = ["" if index in with_chosen_name else _short_reference(side) for index, side in enumerate(sides)]
+    numbered = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
+    return [seeds, references, numbered]
 
 
 def name_designs(
@@ -100,7 +111,7 @@ def name_designs(
     settings = differing_settings(sides)
     labels = _labels(sides)
     words, usual = _words_and_usual_values(labels, settings)
-    untitled = USUAL if usual else ""
+    title_if_empty = USUAL if usual else ""
 
     # A name that the user chose is the whole title. The side keeps its other words, for views that have room.
     title_words = [list(side_words) for side_words in words]
@@ -111,11 +122,11 @@ def name_designs(
             words[index] = [word for word in words[index] if word != name]
 
     def titles_so_far() -> list[str]:
-        return [title or untitled for title in _joined(labels, title_words)]
+        return [title or title_if_empty for title in _labels_with_words(labels, title_words)]
 
     # Sides that still have equal titles are told apart by details, such as the commit, and then by the last resorts.
     for detail in differing_details(sides):
-        added_words = _where_needed(titles_so_far(), detail.words)
+        added_words = _texts_that_tell_apart(titles_so_far(), detail.words)
         if any(added_words):
             settings.append(detail)
         for index, word in enumerate(added_words):
@@ -123,14 +134,14 @@ def name_designs(
                 words[index].append(word)
                 title_words[index].append(word)
     for texts in last_resorts:
-        labels = _appended(labels, _where_needed(titles_so_far(), texts))
+        labels = _appended(labels, _texts_that_tell_apart(titles_so_far(), texts))
 
     titles = []
     for side, title in zip(sides, _titles(labels, title_words), strict=True):
-        titles.append(title or untitled or first_setup(side).experiment)
+        titles.append(title or title_if_empty or first_setup(side).experiment)
     return Names(
         titles=tuple(titles),
-        labels=tuple(_without_repeated(labels, settings)),
+        labels=tuple(_labels_unless_repeated(labels, settings)),
         settings=tuple(settings),
         words=tuple(map(tuple, words)),
         usual=tuple(usual),
@@ -177,7 +188,11 @@ def _short_reference(side: Runs) -> str:
 
 
 def _labels(sides: Sequence[Designs]) -> list[str]:
-    """Each side's variant; and its experiment and fabric, unless the variants are enough."""
+    """Each side's label, such as `bank raft sim`: its experiment, variant and fabric, as far as they are needed.
+
+    The variant is named if the sides differ in it. The experiment is named if they differ in it and the variants don't
+    name every side distinctly. The fabric is named only for sides that would still have equal labels.
+    """
     variants = _common_value_of_each(sides, lambda setup: setup.variant)
     labels = [""] * len(sides)
     if len(set(variants)) > 1:
@@ -189,7 +204,7 @@ def _labels(sides: Sequence[Designs]) -> list[str]:
         labels = _appended(experiments, labels)
 
     fabrics = _common_value_of_each(sides, lambda setup: setup.fabric)
-    return _appended(labels, _where_needed(labels, fabrics))
+    return _appended(labels, _texts_that_tell_apart(labels, fabrics))
 
 
 def _common_value_of_each(sides: Sequence[Designs], value_of: Callable[[Setup], str]) -> list[str]:
@@ -202,27 +217,33 @@ def _common_value_of_each(sides: Sequence[Designs], value_of: Callable[[Setup], 
 
 
 def _words_and_usual_values(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
-    """For each side the words of its title, such as `fsync=10ms`; and the usual values that some titles leave out."""
+    """For each side the words of its title, such as `fsync=10ms`; and the usual values that some titles leave out.
+
+    The usual value of a setting is that of the most ordinary side. The commonest value of each setting would not do,
+    since together those may fit no design: five servers, but one in each of three regions.
+    """
     differing_paths = {label: _paths_differing_within(label, labels, settings) for label in set(labels)}
-    sides_by_setting: dict[Setting, list[int]] = {}
+    sides_by_setting: dict[Setting, list[int]] = {}  # the indexes of the sides whose peers differ in the setting
     for setting in settings:
-        if sides := [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]:
-            sides_by_setting[setting] = sides
-    rare_values = _count_rare_values(sides_by_setting)
+        if indexes := [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]:
+            sides_by_setting[setting] = indexes
+    rare_value_counts = _count_rare_values(sides_by_setting)
+
     words: list[list[str]] = [[] for _ in labels]
-    usual: list[str] = []
-    for setting, concerned_sides in sides_by_setting.items():
-        # The usual values are those of one side. The commonest of each may fit no design: five servers in 1+1+1.
-        usual_value = setting.values[min(concerned_sides, key=lambda index: rare_values[index])]
+    usual_words: list[str] = []
+    for setting, indexes in sides_by_setting.items():
+        most_ordinary_side = min(indexes, key=lambda index: rare_value_counts[index])
+        usual_value = setting.values[most_ordinary_side]
         word_of_side = setting.words
-        for index in concerned_sides:
-            value = setting.values[index]
-            is_always_named = setting.is_axis or len(differing_paths[labels[index]]) <= MOST_IN_ALL
-            if is_always_named or value not in (usual_value, LACKING):
-                words[index].append(word_of_side[index])
-            elif value != LACKING and word_of_side[index] not in usual:
-                usual.append(word_of_side[index])
-    return words, usual
+        for index in indexes:
+            value, word = setting.values[index], word_of_side[index]
+            peers_differ_in_few = len(differing_paths[labels[index]]) <= MOST_ALWAYS_NAMED
+            is_unusual = value not in (usual_value, LACKING)
+            if setting.is_axis or peers_differ_in_few or is_unusual:
+                words[index].append(word)
+            elif value != LACKING and word not in usual_words:
+                usual_words.append(word)
+    return words, usual_words
 
 
 def _count_rare_values(sides_by_setting: Mapping[Setting, Sequence[int]]) -> Counter[int]:
@@ -235,7 +256,7 @@ def _count_rare_values(sides_by_setting: Mapping[Setting, Sequence[int]]) -> Cou
 
 
 def _paths_differing_within(label: str, labels: Sequence[str], settings: Sequence[Setting]) -> set[str]:
-    """The settings that differ among the sides with this label. A side without a label is compared with all sides."""
+    """The paths of the settings that differ among the peers of a side with this label."""
     peers = [index for index, other in enumerate(labels) if other == label or not label]
     paths = set()
     for setting in settings:
@@ -246,8 +267,8 @@ def _paths_differing_within(label: str, labels: Sequence[str], settings: Sequenc
 
 def _titles(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
     """Each label with its words. A long list of words is cut short, unless that gives two sides one title."""
-    short_titles = _joined(labels, [_cut_short(side_words) for side_words in words])
-    whole_titles = _joined(labels, words)
+    short_titles = _labels_with_words(labels, [_cut_short(side_words) for side_words in words])
+    whole_titles = _labels_with_words(labels, words)
     return short_titles if len(set(short_titles)) == len(set(whole_titles)) else whole_titles
 
 
@@ -258,18 +279,20 @@ def _cut_short(words: Sequence[str]) -> Sequence[str]:
     return [*words[:MOST_IN_TITLE], f"and {surplus} more"]
 
 
-def _joined(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
+def _labels_with_words(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
     return [" ".join((label, *side_words)).strip() for label, side_words in zip(labels, words, strict=True)]
 
 
 def _appended(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
+    """For each side its title, followed by its text. Either may be empty."""
     return [f"{title} {text}".strip() for title, text in zip(titles, texts, strict=True)]
 
 
-def _where_needed(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
+def _texts_that_tell_apart(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
     """For each side its text, if the texts differ among the sides that have its title; else "".
 
-    A side with an empty title is compared with all sides.
+    The titles `raft`, `raft`, `paxos` with the texts `sim`, `ray`, `sim` give `sim`, `ray`, "". A side with an empty
+    title is compared with all sides.
     """
     texts_by_title: dict[str, set[str]] = {"": set(texts)}
     for title, text in zip(titles, texts, strict=True):
@@ -277,7 +300,7 @@ def _where_needed(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
     return [text if len(texts_by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]
 
 
-def _without_repeated(labels: Sequence[str], settings: Sequence[Setting]) -> Sequence[str]:
-    """No labels if they only repeat a setting, as those of `--group-by` do."""
+def _labels_unless_repeated(labels: Sequence[str], settings: Sequence[Setting]) -> Sequence[str]:
+    """Empty labels if they only repeat a setting, as `fsync=1ms` and `fsync=5ms` of `--group-by` do."""
     is_repeated = any(list(labels) == setting.words for setting in settings)
     return [""] * len(labels) if is_repeated else labels
