@@ -132,7 +132,7 @@ def _count(anomaly: AnomalyKind, summary: Summary, *, all_looked_alike: bool) ->
     impact = summary.impact
     if harms := _harms(anomaly, summary):
         proven_count = sum(harm.count for harm in harms if not harm.is_unknown)
-        return proven_count or None
+        return proven_count or None  # with only unproven harms the count is unknown, and not 0
     if impact and anomaly.name in impact.proven_remnants:
         return impact.proven_remnants[anomaly.name] or None
 

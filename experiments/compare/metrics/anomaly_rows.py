@@ -84,7 +84,7 @@ def _measured(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMe
 
 
 def _is_in_doubt(anomaly: AnomalyKind, matched: Matched) -> bool:
-    """Whether most runs of a side can't show it, or the side may have lost more than the baseline may."""
+    """Whether most runs of either side can't show the anomaly, or the side has more unproven cases than side a."""
 
     def unproven(runs: Sequence[StoredRun]) -> float:
         return fmean(unproven_count(anomaly, run) for run in runs)

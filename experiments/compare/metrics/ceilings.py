@@ -1,7 +1,7 @@
 """Gives a user's own metric a better direction, from an expectation such as `waiting_requests < 5000`.
 
 That value may be a mere ceiling, below which nobody minds a change. So less is better only in a change that is large,
-and comes near the ceiling.
+and comes near the ceiling: a rise from 300 to 600 is worse, but one from 3 to 60, or from 600 to 900, is only a change.
 """
 
 from collections.abc import Iterable
@@ -13,8 +13,8 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Comparison, Reference
 
-LEAST_FACTOR = 2  # in every seed
-LEAST_SHARE = 0.1  # of the ceiling
+LEAST_FACTOR = 2  # between the sides, in every seed
+LEAST_SHARE = 0.1  # of the ceiling, which the higher side's median must reach
 
 
 def ceiling_of(metric: str, plans: Iterable[Plan]) -> float | None:

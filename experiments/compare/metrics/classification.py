@@ -29,7 +29,12 @@ class MeasuredMetric(NamedTuple):
 def classified_rows(family: Sequence[MeasuredMetric], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
     """Classify the rows at the level ALPHA / `stricter`, corrected for the size of the family.
 
-    A run is in the same mode for all its metrics, so the bound of `two_modes_p` counts once for each side.
+    No p-value is taken to be smaller than `two_modes_p`, the chance that the sides differ only because each fell into
+    one mode, such as one region of the leader. That is 0.031 with 3 seeds, and 0.002 with 5. A run is in the same mode
+    for all its metrics, so this chance is multiplied by the number of sides, and not by that of the metrics.
+
+    Args:
+        other_tests: the number of further tests in the family, such as those of checks.
     """
     p_values = [metric.found.p for metric in family if metric.found is not None and metric.found.p is not None]
     adjusted_p_values = iter(holm(p_values + [1.0] * other_tests))
@@ -59,6 +64,9 @@ def classified_rows(family: Sequence[MeasuredMetric], *, other_tests: int, stric
 def _classified(metric: MeasuredMetric, *, p_holm: float, alpha: float) -> MetricRow:
     """Classify a tested metric.
 
+    If 5% matters, a significant +8% is better or worse. An interval of +1% to +3% is `no detectable change`, whether
+    significant or not. A change of +3% with an interval up to +7% is `too few runs to say`.
+
     Args:
         p_holm: its p-value after the correction for its family.
         alpha: the level that one test of the family must reach, from which the seeds that it needs are estimated.
@@ -68,6 +76,7 @@ def _classified(metric: MeasuredMetric, *, p_holm: float, alpha: float) -> Metri
     assert estimated is not None
     effect = abs(estimated.change)
     seeds = min(row.seeds_a, row.seeds_b)
+    # If any change matters, `metric.least` is 0, and no interval could ever lie within it.
     least = metric.least or _default_least(estimated)
     is_interval_within_least = -least < estimated.low and estimated.high < least
 

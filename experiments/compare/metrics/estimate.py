@@ -4,8 +4,8 @@ Sides with the same seeds give a one-sample t interval on the log ratio of each 
 two-sample t interval on the logs. Where a log makes no sense (shares near 1, values that are zero or negative) the same
 is done with plain differences.
 
-Pooled operations would call 85 of 100 differences between equal systems significant, because a run's operations are
-correlated; a bootstrap of five runs is too narrow (13 of 100).
+Two other methods raise too many false alarms on equal systems. A test of single operations does so in 85 of 100
+comparisons, because a run's operations are correlated, and a bootstrap of five runs in 13 of 100.
 
 Source: Welch, "The generalization of Student's problem when several different population variances are involved",
 Biometrika 34, 1947; Georges, Buytaert and Eeckhout, "Statistically rigorous Java performance evaluation", OOPSLA 2007.
@@ -85,16 +85,23 @@ def estimate(values: Values, *, method: Method) -> Estimate:
     return result
 
 
+class _StandardError(NamedTuple):
+    """The standard error of a change, by one kind of t test."""
+
+    size: float
+    df: float  # its degrees of freedom
+
+
 class _Noise(NamedTuple):
     """How much a change varies between seeds. Of several `errors`, the most conservative is used."""
 
     spread: float  # see Estimate
-    errors: list[tuple[float, float]]  # the standard error of the change, and its degrees of freedom
+    errors: list[_StandardError]
 
 
 def _paired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
     spread = sqrt(_variance([after - before for before, after in zip(a, b, strict=True)]))
-    return _Noise(spread, [(spread / sqrt(len(a)), min(counts) - 1)])
+    return _Noise(spread, [_StandardError(spread / sqrt(len(a)), df=min(counts) - 1)])
 
 
 def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
@@ -110,9 +117,9 @@ def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise
     if not of_change:
         return _Noise(0.0, [])
     welch_df = 1 / ((of_mean_a / of_change) ** 2 / df_a + (of_mean_b / of_change) ** 2 / df_b)
-    welch = (sqrt(of_change), welch_df)
+    welch = _StandardError(sqrt(of_change), welch_df)
     pooled_variance = (variance_a * df_a + variance_b * df_b) / (df_a + df_b)
-    student = (sqrt(pooled_variance / len(a) + pooled_variance / len(b)), df_a + df_b)
+    student = _StandardError(sqrt(pooled_variance / len(a) + pooled_variance / len(b)), df_a + df_b)
     return _Noise(sqrt(variance_a + variance_b), [welch, student])
 
 

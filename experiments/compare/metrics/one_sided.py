@@ -39,7 +39,8 @@ def is_in_most(counts: Counts) -> bool:
 def is_new_anomaly(matched: Matched, a: Counts, b: Counts) -> bool:
     """Whether one side alone has an anomaly that counts as a failed check does.
 
-    Other seeds meet other faults, so with those a rare anomaly may be one that the other side has too.
+    It always does if the sides are controlled. Otherwise they must differ in design. If their seeds differ too, they
+    met other faults, and a rare anomaly may be one that both have; so most runs of the side must then have it.
     """
     if any(a) == any(b):
         return False
@@ -51,7 +52,8 @@ def is_new_anomaly(matched: Matched, a: Counts, b: Counts) -> bool:
 def is_new_staleness(matched: Matched, a: Counts, b: Counts) -> bool:
     """Whether one side alone has stale reads that count as a failed check does.
 
-    Many designs allow a rare stale read, so it takes several of them, unless several repeatable runs are compared.
+    Many designs allow a rare stale read. So controlled sides need FEWEST seeds, or else LEAST_STALE_READS. Other sides
+    must differ in design, and need LEAST_STALE_READS and some in most runs, without those that lag explains.
     """
     if any(a) == any(b):
         return False

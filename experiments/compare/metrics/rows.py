@@ -85,7 +85,7 @@ def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
 def _all_measured(
     names: Iterable[str], letter: str, matched: Matched, *, shown: Container[str] = ()
 ) -> Iterator[MeasuredMetric]:
-    """`measured` for each name. Many labels of a metric have the same values, and those are estimated once."""
+    """Measure each of these metrics. Many labels of a metric have the same values, and those are estimated once."""
     by_seed = BySeed(matched)
     runs = (*matched.a, *matched.b)
     stored = [run.summary.metrics for run in runs if run.summary]
@@ -93,9 +93,9 @@ def _all_measured(
     for name in names:
         values = [metrics.get(name) for metrics in stored]
         key = (MetricName.parse(name).metric, name in shown, *values, *bounds_of(name, runs))
-        same = known.get(key)
-        if same and same.row.method:  # a row without a method has a note that holds only for its own name
-            yield same._replace(row=replace(same.row, name=name))
+        earlier = known.get(key)
+        if earlier and earlier.row.method:  # a row without a method has a note that holds only for its own name
+            yield earlier._replace(row=replace(earlier.row, name=name))
         else:
             known[key] = measured(name, letter, matched, by_seed, shown=name in shown)
             yield known[key]

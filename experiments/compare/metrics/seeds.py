@@ -168,7 +168,11 @@ def _run_count(by_point: _ByPoint) -> int:
 
 
 def _value_of_each_seed(by_point: _ByPoint, method: Method) -> list[float]:
-    """Each seed's pseudo-value: n times the mean over all points, less n - 1 times that mean without the seed."""
+    """Each seed's pseudo-value: n times the mean over all points, less n - 1 times that mean without the seed.
+
+    Here n is the number of seeds. The code computes the same as the overall mean plus the seed's deviation at each
+    point. With the values 10, 20 at one point and 100, 200 at another, the two seeds get 55 and 110.
+    """
     seeds = _seeds_in(by_point)
     if len(by_point) == 1 and _run_count(by_point) == len(seeds):  # the usual case, without rounding errors
         (by_seed,) = by_point.values()

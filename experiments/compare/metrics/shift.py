@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 PER_MILLE = (100, 200, 300, 400, 500, 600, 700, 800, 900, 950, 990, 999)
 NEEDS = {990: 100, 999: 1_000}  # operations needed, as for the metrics of these percentiles
-MS = 1e6  # ns
+MS = 1e6  # nanoseconds in a millisecond
 
 
 def shift_rows(sides: Mapping[str, Matched], by_run: dict[str, dict[int, float]] | None = None) -> tuple[ShiftRow, ...]:
@@ -96,6 +96,7 @@ def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
 
 def _row(letter: str, per_mille: int, values: Values, a: OverSeeds, b: OverSeeds) -> ShiftRow:
     estimated = estimate(values, method="logs")
+    # No change exceeds an infinite `least`, so only a significant change can contradict the medians.
     contradicts_medians = disagree(b.median - a.median, estimated, least=inf)
     return ShiftRow(
         per_mille=per_mille,

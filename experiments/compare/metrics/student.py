@@ -8,10 +8,10 @@ SciPy.
 from functools import lru_cache
 from math import exp, inf, lgamma, log, log1p, pi, sqrt
 
-TINY = 1e-300
-CLOSE = 1e-15
-MOST_TERMS = 10_000
-MOST_STEPS = 100
+TINY = 1e-300  # stands for a divisor of zero in Lentz's method
+CLOSE = 1e-15  # the fraction has converged once a term changes it by less than this share
+MOST_TERMS = 10_000  # of the fraction
+MOST_STEPS = 100  # of Newton's method
 
 
 def two_sided_p(t: float, df: float) -> float:

@@ -23,6 +23,7 @@ from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import over_seeds
 
 MOVES_MEDIAN = 0.05  # the least difference in the share answered that can explain a change of p50
+HALF = 0.5  # if a side answers no more than this share, its missing answers can explain any change of p50
 
 
 def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str]) -> MetricRow:
@@ -49,6 +50,7 @@ def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str])
     can_explain = not _is_noise(difference, per_seed)
     if metric == "latency_p50_ms":
         can_explain = can_explain and _can_move_median((share_a, share_b), medians_ms=(row.a, row.b))
+    # The side that answered less seems faster than it is.
     misleading_word = "better" if share_b < share_a else "worse"
     if can_explain and row.word == misleading_word:
         row = replace(row, word="changed")
@@ -77,4 +79,4 @@ def _can_move_median(shares: tuple[float, float], *, medians_ms: tuple[float, fl
     if max(shares) - min(shares) < MOVES_MEDIAN:
         return False
     is_tenfold = max(medians_ms) >= MEAN_FACTOR * min(medians_ms)
-    return not is_tenfold or min(shares) <= 0.5
+    return not is_tenfold or min(shares) <= HALF

@@ -5,14 +5,18 @@ from itertools import product
 
 from splitbrain.experiments.compare.metrics.estimate import FEWEST, Estimate, Values
 
-EACH_FACTOR, MEAN_FACTOR = 2, 10
-EACH_SHARE, MEAN_SHARE = 0.1, 0.5  # the same as differences, since a share near 1 can't double
+EACH_FACTOR = 2  # by which every seed must change
+MEAN_FACTOR = 10  # by which the mean must change
+# A share near 1 can't double, so for a share these differences are enough too.
+EACH_SHARE = 0.1
+MEAN_SHARE = 0.5
 
 
 def is_large(values: Values, estimated: Estimate, *, least: float, is_share: bool, is_controlled: bool) -> bool:
     """Whether every seed changed twofold and the mean tenfold.
 
-    If equal sides would give equal values, one of the two is enough, and so is an interval wholly beyond `least`.
+    So 10, 10 against 20, 900 is large, but 10, 10 against 30, 30 is not. If the pair is controlled, so that equal sides
+    would give equal values, one of the two conditions is enough, and so is an interval wholly beyond `least`.
 
     Args:
         least: the smallest change that matters, on the scale of the estimate.

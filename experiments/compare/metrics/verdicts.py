@@ -40,7 +40,7 @@ def matched_rows(matched: Mapping[str, Matched], *, other_tests: int = 0) -> Ite
 
 def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
     """The rows of one side, classified as if each test were significant; `_corrected` revises those that are not."""
-    for kind, verdicts_of_run in _KINDS.items():
+    for kind, verdicts_of_run in _VERDICTS_OF_RUN_BY_KIND.items():
         baseline = _verdicts_by_name(matched.a, verdicts_of_run)
         side = _verdicts_by_name(matched.b, verdicts_of_run)
         for name in baseline | side:
@@ -81,7 +81,10 @@ def _is_counterexample(kind: str, matched: Matched) -> bool:
 
 
 def tested_violations(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[JudgedWord, float]:
-    """The direction in which violations changed, and the two-sided p-value of that over the seeds."""
+    """The direction in which violations changed, and the two-sided p-value of that over the seeds.
+
+    If six paired seeds are violated on side b alone, that is `worse` with p = 2 / 2**6, like six equal coin tosses.
+    """
     before, after = _violated_shares(a), _violated_shares(b)
     # `ways[n]` counts the equally likely outcomes in which n seeds speak against side b; `observed` is the actual n.
     if paired:
@@ -123,7 +126,7 @@ def _expectations(run: StoredRun) -> dict[str, Valid]:
     return {line.text: line.holds for line in run.summary.expect} if run.summary else {}
 
 
-_KINDS: Mapping[Literal["check", "expect"], Callable[[StoredRun], dict[str, Valid]]] = {
+_VERDICTS_OF_RUN_BY_KIND: Mapping[Literal["check", "expect"], Callable[[StoredRun], dict[str, Valid]]] = {
     "check": _checks,
     "expect": _expectations,
 }
