@@ -1,4 +1,4 @@
-"""Compares groups of users by the runs' metrics of each phase, for `Comparison.users()` and the JSON's `groups`.
+"""Compares groups of users by the runs' metrics of each phase, for the public `users()` and the JSON's `groups`.
 
 Only programs read these. The verdict and the gate rest on windows of time instead
 (`experiments/compare/users/user_tests.py`).

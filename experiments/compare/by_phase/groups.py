@@ -11,7 +11,8 @@ A change must show in every seed. The chance that noise does so is the sum of tw
 With few seeds the first term alone is too large. The change is then called probable if the second is small, and equal
 sides would have given equal values.
 
-Changes of different metrics are compared as levels: one level is a factor of two, or ten points of a share.
+Changes of different metrics are compared in *levels*: one level is a factor of two, or ten points of a share. A *gap*
+is the least distance between the sides' values: 10, 20 ms against 80, 90 ms have a gap of two levels.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -35,12 +36,13 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import metric_definition
 
 ALPHA = 0.004  # of each family: small, since the other metrics may use up their 5%. Five seeds can reach 0.002
-LARGE = 0.5  # levels between the sides' ranges, from which a change counts without a t test
-OBVIOUS = 1.0  # the same if the ranges overlap and only partners are apart; or if the seeds are too few
-WEIGHTS = {"availability": 2, "uptime": 2, "latency_p99_ms": 0.5}  # no answer is worse than a slow one; p99 is of few
-FLOORS = {OUTAGE: 100.0, "throughput_ops_s": 1.0}  # smaller values count as these
-ENOUGH_SEEDS = 4  # with a value, for an unconfirmed change to be named although other seeds have none
-LEAST_LATENCY_MS = 0.001
+LARGE = 0.5  # levels; a gap this wide between the sides' ranges can count without a t test
+OBVIOUS = 1.0  # levels; a gap this wide can count even between partners only, and is named even if it is unconfirmed
+# For the order of changes. A missing answer is worse than a slow one, and p99 concerns few requests.
+WEIGHTS = {"availability": 2, "uptime": 2, "latency_p99_ms": 0.5}
+FLOORS = {OUTAGE: 100.0, "throughput_ops_s": 1.0}  # smaller values count as these, since a factor between them is noise
+ENOUGH_SEEDS = 4  # if some seeds lack a value, an unconfirmed change needs this many that have one
+LEAST_LATENCY_MS = 0.001  # the floor of all other metrics, since 0 has no logarithm
 LEAST_OPERATIONS = {"latency_p50_ms": 20, "latency_p99_ms": 200, "throughput_ops_s": 50}  # in all runs of a side
 LEAST_AFFECTED = 10  # operations, in all runs of a side, that a change of the share answered must amount to
 
@@ -122,7 +124,7 @@ class _Family:
         self.groups = groups
         self.matched = matched
         self.by_seed = by_seed
-        self.pair_count = pair_count  # that are tested: one for each side at each point
+        self.pair_count = pair_count  # all pairs that are tested: one for each side at each point
         self.noise: dict[str, Noise] = {}
         for metric in {group.metric for group in groups}:
             levels = [group.levels for group in groups if group.metric == metric]
@@ -151,6 +153,7 @@ class _Family:
             p_gap = self.noise[group.metric].chance(gap)
         p_test = 1.0
         if estimated.p is not None:
+            # Bonferroni's correction, plus the chance of two modes in any of the other phases.
             p_test = estimated.p * len(self.groups) + p_modes * (self.phase_count - 1)
 
         p = (p_modes + min(p_gap, p_test)) * self.pair_count

@@ -1,6 +1,8 @@
 """The cells of some groups of users in one metric and phase: each side's value, and whether it is better or worse.
 
-Values are compared as *levels*: one level is a factor of two, or for shares a step on the angular scale.
+Values are compared as *levels*: one level is a factor of two, or for shares a step on the angular scale,
+asin(sqrt(share)). A cell's *mark* is `better` or `worse`. It comes from a test of the row's own users, or else from one
+of a larger group, such as all regions, if the row's value *follows* that change: it moved the same way, and far enough.
 """
 
 from collections.abc import Mapping, Sequence
@@ -22,6 +24,8 @@ Changes: TypeAlias = Mapping[tuple[str, str], MetricRow]
 """The tests, by the full name of the metric and the letter of the side."""
 
 TOLERANCE = 0.5  # the most levels between values that are alike
+NOISY_TOLERANCE = 1.0  # the same for shares whose ranges over the seeds overlap
+LEAST_FOLLOWED = 0.5  # the share of a tested change, in levels, by which a value must move to follow it
 RADIANS_PER_LEVEL = 0.3  # half a level is from 100% to 98%, or from 50% to 65%
 
 
@@ -67,7 +71,10 @@ class PhaseCells:
         return self._cache[groups]
 
     def _new_cells(self, groups: Groups) -> tuple[PhaseCell, ...]:
-        """The runs' own value is used if they have one for exactly these users, and otherwise those of the groups."""
+        """The cells of a row. Its value is the metric of exactly its users, or else is combined from its groups'.
+
+        A row with the reads and the writes of a region, if those are all its functions, shows that region's metric.
+        """
         larger_groups = [larger for group in groups for larger in sorted(group.larger_groups, key=str)]
         same_users = [larger for larger in dict.fromkeys(larger_groups) if self._members_of(larger) == set(groups)]
         measured = [larger for larger in same_users if larger in self._spreads]
@@ -107,7 +114,7 @@ class PhaseCells:
             return False
         moved = self._level(spread.median) - self._level(baseline.median)
         changed = self._level(change.b) - self._level(change.a)
-        return changed != 0 and moved / changed >= 0.5
+        return changed != 0 and moved / changed >= LEAST_FOLLOWED
 
     def are_alike(self, first: Groups, second: Groups) -> bool:
         """Whether two rows have close values on each side, and a mark that only one has would suit both."""
@@ -120,11 +127,9 @@ class PhaseCells:
         """Whether the other row has each mark of a row too, or at least follows its change."""
         baseline = self.of(other)[0].spread
         for cell, other_cell in zip(self.of(marked), self.of(other), strict=True):
-            if (
-                cell.change
-                and cell.mark != other_cell.mark
-                and not self._follows(cell.change, baseline, other_cell.spread)
-            ):
+            if not cell.change or cell.mark == other_cell.mark:
+                continue
+            if not self._follows(cell.change, baseline, other_cell.spread):
                 return False
         return True
 
@@ -134,7 +139,7 @@ class PhaseCells:
             return first is None and second is None
         ranges_overlap = first.low <= second.high and second.low <= first.high
         is_noisy = self._is_share and ranges_overlap and first.runs > 1
-        tolerance = 2 * TOLERANCE if is_noisy else TOLERANCE
+        tolerance = NOISY_TOLERANCE if is_noisy else TOLERANCE
         return abs(self._level(first.median) - self._level(second.median)) <= tolerance
 
     def _level(self, value: float) -> float:

@@ -17,7 +17,10 @@ class PhaseRow(NamedTuple):
 
 
 def user_rows(metric: str, spreads: Spreads, letters: Sequence[str], changes: Changes) -> tuple[PhaseRow, ...]:
-    """A row for each set of users that differs from the others. `spreads` must not be empty."""
+    """A row for each set of users that differs from the others. `spreads` must not be empty.
+
+    If only one of three regions is slow, the rows are `users in eu-west-1` and `users in other regions`.
+    """
     cells = PhaseCells(metric, spreads, letters, changes)
     everyone = cells.smallest_groups
 
@@ -30,12 +33,12 @@ def user_rows(metric: str, spreads: Spreads, letters: Sequence[str], changes: Ch
     for row in rows:
         rows_by_functions.setdefault(_named_functions(row, everyone), []).append(row)
     titled = []
-    for functions, unsorted in sorted(rows_by_functions.items()):
-        *smaller, largest = sorted(unsorted, key=len)
+    for functions, rows_of_functions in sorted(rows_by_functions.items()):
+        *smaller, largest = sorted(rows_of_functions, key=len)
         for row in smaller:
             titled.append(PhaseRow(users_text(_regions_text(row, everyone), functions), cells.of(row)))
         regions = _regions_text(largest, everyone)
-        covers_all_regions = sum(map(len, unsorted)) == _count_with(functions, everyone)
+        covers_all_regions = sum(map(len, rows_of_functions)) == _count_with(functions, everyone)
         if smaller and covers_all_regions and len(_regions(largest)) > 1:
             regions = "other regions"
         titled.append(PhaseRow(users_text(regions, functions), cells.of(largest)))

@@ -66,22 +66,22 @@ def user_table(part: Comparison) -> Iterator[PhaseSection]:
     phases = judged_phases(phase for _, phase in spreads)
 
     for phase in phases:
-        metrics = _metrics(phase, is_closed=is_closed)
+        metrics = _metrics_of_phase(phase, is_closed=is_closed)
         shown_marks: set[tuple[int, str]] = set()
         for metric in metrics:
             if (metric, phase) not in spreads:
                 continue
             section = PhaseSection(metric, phase, user_rows(metric, spreads[metric, phase], letters, changes))
             has_new_mark = not section.marks <= shown_marks
-            is_news = has_new_mark and (not section.in_fault or _exceeds_steady(section, changes))
-            if metric == metrics[0] or is_news or _is_unanswered(section):
+            shows_further_change = has_new_mark and (not section.in_fault or _exceeds_steady(section, changes))
+            if metric == metrics[0] or shows_further_change or _is_unanswered(section):
                 shown_marks |= section.marks
                 repeats_whole_run = len(phases) == 1 and len(section.rows) == 1
                 if not repeats_whole_run:
                     yield section
 
 
-def _metrics(phase: Phase | None, *, is_closed: bool) -> tuple[str, ...]:
+def _metrics_of_phase(phase: Phase | None, *, is_closed: bool) -> tuple[str, ...]:
     """The metrics of a phase, the main one first."""
     if phase in (None, STEADY):
         if is_closed:
