@@ -3,8 +3,9 @@
 Sides have titles for display, and letters in the data: `a` is the baseline, and each other side is compared with it. A
 metric has a row for each side but the baseline (`of`), and a difference has a value for each side.
 
-Runs are paired if they agree in experiment, variant, fabric, matrix point and seed, except in what is compared. Sides
-that share some seeds use only those, unless each has more than twice as many others; then these are used, unpaired.
+Runs are paired if they agree in experiment, variant, fabric, matrix point and seed, except in what is compared. Seeds
+that only one side has are left out: seeds 1..6 against 5..10 compares the pairs 5 and 6. But if each side has more than
+twice as many others, these are used instead: 1..7 against 6..12 compares 1..5 with 8..12, unpaired.
 
 If the sides have several variants or matrix points in common, `points` has a comparison for each. These are displayed
 and judged; the rows of the whole comparison are then of each seed's mean over the points.
@@ -17,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 import msgspec
 
 from splitbrain.experiments.compare.answer.minority import Minority
-from splitbrain.experiments.compare.sides.pairing import BASELINE, Pairs, Side
+from splitbrain.experiments.compare.sides.pairing import Pairs, Side
 from splitbrain.experiments.compare.sides.parameters import Difference
 from splitbrain.experiments.compare.users.user_changes import Certainty, Section, Undecided
 from splitbrain.experiments.measure.over_seeds import OverSeeds
@@ -88,7 +89,7 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     of: str  # the letter of the side whose value is in `b`
     unit: str
     better: Literal["higher", "lower", ""]
-    shown: bool  # whether it is one of the requested metrics
+    shown: bool  # whether views list it: the user asked for it, or it is one of the default metrics
     a: float | None
     b: float | None
     ratio: float | None
@@ -192,40 +193,48 @@ class SidesTable(NamedTuple):
 
 
 class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
-    """The result of comparing runs."""
+    """The result of comparing runs.
+
+    It is either the *whole* comparison or one of its `points`. Its *parts* are what is judged: the points, or the whole
+    if it has none. A field that is marked "whole" is empty in a point, and one marked "part" is empty in a whole that
+    has points. Both have the other fields.
+    """
 
     # What is compared.
     identical: bool  # every side's runs have the digests of a's, seed by seed
     sides: tuple[Side, ...]
-    differs: tuple[Difference, ...]
-    names: "Names | None" = None  # of the sides, with the settings in which they differ; None in a point
-    released_titles: dict[str, str] = {}  # by letter: the titles by which scripts know the sides in the JSON
-    runs: Mapping[str, Sequence[StoredRun]] = {}  # by letter: all of each side, also those without a partner
-    matched: Pairs = {}  # the runs that have a partner; none if users are not judged
+    differs: tuple[Difference, ...]  # whole
+    names: "Names | None" = None  # whole: the sides' titles, with the settings in which they differ
+    released_titles: dict[str, str] = {}  # whole: by letter, the titles by which scripts know the sides in the JSON
+    runs: Mapping[str, Sequence[StoredRun]] = {}  # whole: by letter, all of each side, also those without a partner
+    matched: Pairs = {}  # part: the runs that have a partner; none if users are not judged
     faults: tuple[str, ...] = ()  # by their labels in `metrics`
-    heading: str = ""  # `election: simulated, 5 seeds, 15 s`
-    what_ran: tuple[str, ...] = ()  # lines on the sides' servers, users, first leaders, keys and timeouts
+    heading: str = ""  # whole: `election: simulated, 5 seeds, 15 s`
+    what_ran: tuple[str, ...] = ()  # whole: lines on the sides' servers, users, first leaders, keys and timeouts
 
     # Its points, or which point it is.
-    points: tuple["Comparison", ...] = ()  # one for each variant or matrix point, if the sides share several
+    points: tuple["Comparison", ...] = ()  # whole: one for each variant or matrix point, if the sides share several
     point: str = ""  # the name of the variant or matrix point, if this is one of another's `points`
     short_point: str = ""  # what views show for `point`, if that has a scenario, a list or a mapping
     scenario: str = ""  # its name, if this is a point under scenarios
 
-    # What the user asked for.
-    requested: tuple[str, ...] = ()  # the metrics that the user chose, if any
+    # What the user asked for (whole).
+    requested: tuple[str, ...] = ()  # the names of the shown metrics if the user chose them, as with `--metric`
     sort: tuple[str, ...] = ()  # the values of `--sort`, which order the table of designs and nothing else
     is_baseline_chosen: bool = False  # whether the user named a baseline or a tag
 
     # The tests of checks and metrics.
-    judged: tuple[JudgedRow, ...]  # changed rows first
+    judged: tuple[JudgedRow, ...]  # the checks and expectations; changed rows first
     metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
-    anomalies: tuple[AnomalyRow, ...] = ()  # they vote in place of their metrics, unless the command names the metrics
+    anomalies: tuple[AnomalyRow, ...] = ()  # part: they vote in place of their metrics, unless the user names metrics
     shift: tuple[ShiftRow, ...] = ()
-    groups: tuple[MetricRow, ...] = ()  # metrics of groups of users that changed, or may have; the largest change first
-    labelled: tuple[MetricRow, ...] = ()  # all metrics of regions, functions and phases that changed; they have no vote
 
-    # The tests of what users got.
+    # Metrics of some users only, such as `availability[region=eu]`, that changed or may have (part). Only programs read
+    # them, and they don't vote. The two lists overlap, and differ in their test.
+    groups: tuple[MetricRow, ...] = ()  # by the test of `by_phase/groups.py`; the largest change first
+    labelled: tuple[MetricRow, ...] = ()  # by the test of all other metrics, at a stricter level
+
+    # The tests of what users got (part).
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     cells: tuple[MetricRow, ...] = ()  # the cells of the table of users that changed, or may have; the largest first
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
@@ -233,15 +242,15 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
 
     # The tables of harms.
-    harms: tuple[SidesTable, ...] = ()  # none if the runs have no history, or the command names the metrics
-    named: tuple[str, ...] = ()  # the metrics that get a row below those tables even without a change
-    survival: tuple[Survival, ...] = ()  # if the sides share scenarios: one table of all sides, or one for each
+    harms: tuple[SidesTable, ...] = ()  # whole: none if the runs have no history, or the command names the metrics
+    named: tuple[str, ...] = ()  # part: metrics that always get a row below those tables, such as those that files name
+    survival: tuple[Survival, ...] = ()  # whole: under shared scenarios, one table of all sides, or one for each
 
     # What limits the result.
-    notes: tuple[str, ...] = ()
-    warnings: tuple[str, ...] = ()  # why the values may describe the clients, and not the system
-    lost: tuple[str, ...] = ()  # runs that are missing from the sides: see `store.lost`
-    gaps: dict[str, tuple[str, ...]] = {}  # by letter: why a gate can't pass, each with its remedy
+    notes: tuple[str, ...] = ()  # whole
+    warnings: tuple[str, ...] = ()  # whole: why the values may describe the clients, and not the system
+    lost: tuple[str, ...] = ()  # whole: lines on the planned runs that did not finish; not about lost writes
+    gaps: dict[str, tuple[str, ...]] = {}  # whole: by letter, why a gate can't pass, each with its remedy
     unequal: tuple[str, ...] = ()  # the letters of the sides whose faults are not the baseline's
     due_to_lag: tuple[UnknownChange, ...] = ()
     spared: tuple[Spared, ...] = ()  # at most one for each side of each pair
@@ -268,7 +277,10 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def tables(self) -> list[tuple["Comparison", str]]:
-        """Each part, with the letter of each side that it compares with the baseline."""
+        """Each part with the letter of each side but the baseline: two points of three sides make four entries.
+
+        `--full` prints a table of metrics for each entry. The tables of harms are in `harms`.
+        """
         return [(part, side.letter) for part in self.parts for side in part.sides[1:]]
 
     def with_lost(self, lost: Iterable[str]) -> "Comparison":
@@ -306,7 +318,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def shown(self) -> tuple[MetricRow, ...]:
-        """The requested metrics, over which Holm's correction is applied."""
+        """The rows of the `requested` metrics, or else of the default ones. They are one family of tests."""
         return tuple(row for row in self.metrics if row.shown)
 
     @property
@@ -348,46 +360,6 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     def to_json(self) -> dict[str, Any]:
         """The comparison as plain values, which `compare --json` prints."""
-        released = self.with_released_titles()
-        if released is not self:
-            return released.to_json()
-        notes = self.notes
-        if self.points:
-            notes += ("`metrics`, `judged` and `shift` mix several variants; `points` has each",)
-        return {
-            "identical": self.identical,
-            "differs": [{"path": difference.path, **difference.values} for difference in self.differs],
-            "metrics": tuple(map(_row_json, self.metrics)),
-            "groups": tuple(map(_row_json, self.groups)),
-            "labelled": tuple(map(_row_json, self.labelled)),
-            "cells": tuple(map(_row_json, self.cells)),
-            "outages": {letter: _row_json(outage) for letter, outage in self.outages.items()},
-            "verdicts": self._verdicts(),
-            "sides": msgspec.to_builtins(self.sides),
-            "judged": msgspec.to_builtins(self.judged),
-            "shift": tuple(map(_row_json, self.shift)),
-            "worse": self.worse,
-            "notes": notes,
-            "lost": self.lost,
-            "warnings": self.warnings,
-            "faults": self.faults,
-            "points": [{"point": part.point, **part.to_json()} for part in self.points],
-        }
+        from splitbrain.experiments.compare.output.plain_values import plain_values  # it imports this module
 
-    def _verdicts(self) -> dict[str, dict[str, Valid]]:
-        """Checker -> side -> verdict."""
-        verdicts: dict[str, dict[str, Valid]] = {}
-        for row in self.judged:
-            if row.kind == "check":
-                verdict_by_letter = verdicts.setdefault(row.name, {BASELINE: row.a})
-                verdict_by_letter[row.of] = row.b
-        return verdicts
-
-
-def _row_json(row: MetricRow | ShiftRow | WorstOutage) -> dict[str, Any]:
-    """A row as plain values. Its spreads get the names of their fields, which msgspec drops from a named tuple."""
-    fields: dict[str, Any] = msgspec.to_builtins(row)
-    for key in ("spread", "spread_a", "spread_b"):
-        if fields.get(key):
-            fields[key] = OverSeeds(*fields[key])._asdict()
-    return fields
+        return plain_values(self.with_released_titles())

@@ -189,6 +189,7 @@ def _test_all_pairs(points: Points, scope: Scope, requests: Requests) -> _Tested
             titles[key] = scope.titles[letter]
 
     # Verdicts, metrics and anomalies are in the same family too, so each kind is told how many tests the others make.
+    # The verdicts are therefore built twice: here to count their tests, and below with the count of the metrics' tests.
     verdict_tests = sum(row.p is not None for row in matched_rows(family))
     metrics = metric_rows(
         family, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.needs_row

@@ -49,6 +49,7 @@ def _options_in_cache_key(all_pairs: AllPairs, scope: Scope) -> tuple[Scope, lis
 
 def _scope_of_whole(scope: Scope, all_pairs: AllPairs) -> Scope:
     """If there are points, the users are judged at each of them, and not once more over all of them."""
+    # The last two options describe points, so they don't apply to the whole.
     return scope._replace(
         judges_users=scope.judges_users and not all_pairs.points, has_scenarios=False, identical_points=()
     )

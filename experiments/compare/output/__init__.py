@@ -3,7 +3,7 @@
 view.py         for a terminal (details.py: what `--full` adds; picture.py: the shift of the latencies)
 markdown.py     for a pull request
 junit.py        for CI
-document.py     as JSON
+document.py     as JSON (plain_values.py: its rows)
 harm_tables.py  the tables of harms of all sides
 tables.py       those that are shown, with rows for the verdict's figures (usual_numbers.py: and for the usual metrics)
 texts.py        the texts around them

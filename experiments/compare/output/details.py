@@ -26,7 +26,7 @@ def print_details(out: Console, comparison: Comparison, *, by_name: bool) -> Non
     for part, letter in comparison.tables:
         _print_heading(out, comparison, part, letter)
         _print_metrics(out, part, letter, by_name=by_name)
-        _print_pair(out, part, letter)
+        _print_percentiles_and_checks(out, part, letter)
     out.print()
     _print_differences(out, comparison)
 
@@ -80,7 +80,7 @@ def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name
             out.print(f"{names[row.name]}: {words.remark(row)}", soft_wrap=True)
 
 
-def _print_pair(out: Console, comparison: Comparison, letter: str) -> None:
+def _print_percentiles_and_checks(out: Console, comparison: Comparison, letter: str) -> None:
     """The percentiles and unchanged checks of one side and the baseline."""
     titles = (comparison.title("a"), comparison.title(letter))
     points = [row for row in comparison.shift if row.of == letter]

@@ -58,7 +58,7 @@ def _add_results(suite: ElementTree.Element, comparison: Comparison, part: Compa
 
 
 def _add_problem(suite: ElementTree.Element, name: str, tag: str, messages: Sequence[str]) -> None:
-    """Add a case on the runs themselves, but only if there is something to report."""
+    """Add a case on the runs themselves, if there are messages. `tag` is its result: `skipped` or `failure`."""
     if messages:
         case = ElementTree.SubElement(suite, "testcase", classname="compare.runs", name=name)
         ElementTree.SubElement(case, tag, message=_xml_text("; ".join(messages)))

@@ -11,11 +11,15 @@ LEAST_WIDTH = 80  # of a screen that has room for the scale
 LEGEND = "o marks the change, - its 95% interval, | no change; right is slower"
 TITLE_WIDTH = 11  # of a side's column; longer titles get a line of their own
 LEAST_SPAN = log(1.05)  # the scale's least extent to either side, so that 1% of noise does not look large
-WIDEST_SPAN = log(100)
+WIDEST_SPAN = log(100)  # its greatest extent; a larger change is drawn at the edge
 
 
 def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a", width: int = 80) -> Iterator[str]:
-    """The lines of the picture, under the titles of the two sides; none without rows. The scale needs 80 columns."""
+    """The lines of the picture, under the titles of the two sides; none without rows. The scale needs 80 columns.
+
+    Args:
+        of, baseline: the titles of the side and of the baseline.
+    """
     if not rows:
         return
     span = _span(rows)

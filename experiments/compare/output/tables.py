@@ -52,7 +52,10 @@ def shown_tables(
 
 
 def number_rows(comparison: Comparison) -> HarmTable:
-    """A table without cells, whose `more` and `beside_captions` have the usual numbers and the reasons of two sides."""
+    """The usual numbers and the reasons of two sides, for a view that has its own cells.
+
+    They are in `more` and `beside_captions` of a table that is otherwise blank.
+    """
     blank = HarmTable(designs=(), usual=HarmRow((), ()), rows=())
     sides_table = SidesTable(title="", letters=("a", "b"), points=(), table=blank)
     table = _with_numbers(comparison, sides_table, comparison.parts, gate=None, with_named=False)

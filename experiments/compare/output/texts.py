@@ -11,8 +11,8 @@ from splitbrain.experiments.compare.sides.setups import CODE
 from splitbrain.experiments.compare.users.user_changes import Section
 from splitbrain.experiments.results.overview.cell import VariantCell
 
-MOST_SETTINGS = 2  # that differ; of more, only the first word of their paths is named
-LONGEST_VALUES = 40  # of a setting that differs; longer ones are left out
+MOST_SETTINGS = 2  # if more differ, only the first word of their paths is named: `cluster` for `cluster.fsync`
+LONGEST_VALUES = 40  # characters of all sides' values of a setting; if they are longer, only its path is named
 
 
 class Line(NamedTuple):

@@ -36,19 +36,25 @@ class NumberRow(NamedTuple):
 def usual_numbers(
     comparison: Comparison, parts: Sequence[Comparison], *, has_cells: bool, with_named: bool
 ) -> list[NumberRow]:
-    """The rows that a table has whatever the verdict is. A table of several scenarios has only those of the first."""
+    """The rows that a table has whatever the verdict is. A table of several scenarios has only those of the first.
+
+    Args:
+        parts: those that the table covers.
+        has_cells: whether the table has cells of harms, which show the checks already.
+        with_named: add the metrics of `Comparison.named`, and the checks and expectations that changed or failed.
+    """
     part = parts[0]
-    has_named = with_named and len(parts) == 1
+    adds_named = with_named and len(parts) == 1
     where = f" ({part.point_title})" if len(parts) > 1 else ""
     metric_names = _usual_metrics(part)
-    if has_named:
+    if adds_named:
         metric_names += part.named
 
     rows = []
     for name in dict.fromkeys(metric_names):
         if row := _row_of_metric(comparison, part, name):
             rows.append(row._replace(title=row.title + where))
-    if has_named:
+    if adds_named:
         rows += _rows_of_checks(part, has_cells=has_cells)
     return rows
 

@@ -21,7 +21,7 @@ from splitbrain.experiments.results.harms.table.lines import fitted_lines
 from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.text.plurals import counted
 
-MOST_NOTES = 2
+MOST_NOTES = 2  # on the first screen; `--full` prints all
 
 
 def print_comparison(
@@ -35,14 +35,14 @@ def print_comparison(
     """
     width = out.width if out.is_terminal else min(out.width, COLUMNS)
     print_lines(out, _wrapped(facts(comparison, full=full), width))
-    lines_of = table_lines if full else fitted_lines
+    lay_out = table_lines if full else fitted_lines
     for title, table in shown_tables(comparison, full=full, gate=gate):
         print_lines(out, (Text(), *_wrapped([title], width, "bold")))
         if short := _short_names(comparison, table):
             print_lines(out, _wrapped([f"by {short.corner}:"], width, "dim"))
-            print_lines(out, lines_of(table._replace(designs=short.names), width))
+            print_lines(out, lay_out(table._replace(designs=short.names), width))
         else:
-            print_lines(out, lines_of(table, width))
+            print_lines(out, lay_out(table, width))
     if full:
         print_details(out, comparison, by_name=requested)
     elif requested and not has_design_table(comparison):
