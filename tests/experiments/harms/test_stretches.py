@@ -60,7 +60,7 @@ def test_the_usual_share_hardly_ever_gives_a_stretch(usual):
 def test_a_row_of_several_requests_counts_like_as_many_rows():
     single = series_of([0] * 100 + [1] * 50 + [0] * 100)
     sums = (column.reshape(-1, 10).sum(axis=1) for column in (single.harmed, single.judged))
-    ((evidence, *rows),) = stretches(MarkedSeries(single.due_ns[::10], *sums, single.usual[::10]), 9)
+    ((evidence, *rows),) = stretches(MarkedSeries(single.due_ns[::10], *sums, single.usual_shares[::10]), 9)
     assert (evidence, rows) == (pytest.approx(stretches(single, 9)[0].score), [10, 15])
 
 

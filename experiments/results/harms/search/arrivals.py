@@ -29,7 +29,11 @@ LONG_PAUSE_NS = 1_000_000_000  # a pause of this length is an outage even among 
 STANDS_OUT = 3  # a shorter one must be so many times as long as the other pauses, and as the median latency
 IDLE_INTERVALS = 30  # after so many mean intervals between requests with none waiting, the workload itself has paused
 NEIGHBOURS = 10  # so many answers before and after a pause show a closed loop's latency at that time
-LEAST_REQUESTS = CLEAR  # fewer requests than this may go unanswered by chance
+# Fewer requests than this may go unanswered by chance. If they come at random, a time in which so many are expected has
+# none with the probability exp(-CLEAR). So an outage must also last so many mean intervals between requests.
+LEAST_REQUESTS = CLEAR
+LEAST_IN_LONG_PAUSE = 2 * LEAST_REQUESTS  # `long_pauses` tries every pause of a run, so it asks for more
+LEAST_NEIGHBOURS = 5  # fewer answers before or after a pause show no latency
 NEVER_NS = np.iinfo(np.int64).max
 
 
@@ -49,11 +53,17 @@ class Arrivals:
     """When some users of one workload got their answers, and which pauses between those are outages.
 
     A pause is known by its index: pause `i` lasts from `_arrivals_ns[i - 1]` to `_arrivals_ns[i]`.
+
+    The search calls `outage_of_most` to learn whether some harmed requests are mainly one outage. If they are not, it
+    calls `longest_outage` for an outage among them. `long_pauses` comes after the search, and looks at all requests.
+
+    In the first two, `harmed` has the indexes of the harmed requests, `within` limits the outage, and `usual_wait_ns`
+    is these users' median wait without faults.
     """
 
-    def __init__(self, evidence: Evidence, counts: Column, users: UserSet) -> None:
-        """`counts` has the number of harmed requests at each index."""
-        self._harmed_counts = counts
+    def __init__(self, evidence: Evidence, harmed_counts: Column, users: UserSet) -> None:
+        """`harmed_counts` has the number of harmed requests at each index."""
+        self._harmed_counts = harmed_counts
         self._requests = evidence.requests
         self._users = users
         self._is_closed_loop = evidence.facts.is_closed(users)
@@ -132,7 +142,7 @@ class Arrivals:
                 if length_ns([unanswered]) < LONG_PAUSE_NS:
                     continue
                 if self._is_beyond_chance(
-                    unanswered, sent.sizes[busy_indexes].sum(), least_requests=2 * LEAST_REQUESTS
+                    unanswered, sent.sizes[busy_indexes].sum(), least_requests=LEAST_IN_LONG_PAUSE
                 ):
                     yield unanswered
 
@@ -189,7 +199,7 @@ class Arrivals:
         return periods[-1]
 
     def _busy_periods(self, requests: RequestColumns, indexes: Indexes) -> list[Indexes]:
-        """Splits some requests wherever the workload itself paused, which shows as a long time with none waiting."""
+        """Splits some requests into *busy periods*, between which the workload paused: for long, none was waiting."""
         if not len(indexes):
             return []
         if self._is_closed_loop:
@@ -216,7 +226,7 @@ class Arrivals:
         after = answers.where(slice(first_after, first_after + NEIGHBOURS))
         waits_before_ns = before.waits_ns[before.ended_ns <= pause.begin_ns]
         for waits_ns in (waits_before_ns, after.waits_ns):
-            if len(waits_ns) >= LEAST_REQUESTS and 2 * np.median(waits_ns) > length_ns([pause]):
+            if len(waits_ns) >= LEAST_NEIGHBOURS and 2 * np.median(waits_ns) > length_ns([pause]):
                 return False
         return True
 

@@ -13,13 +13,13 @@ class Fragment(NamedTuple):
 
     criterion: Criterion
     users: UserSet
-    spans: tuple[Span, ...]
+    spans: tuple[Span, ...]  # in order of time; only a joined fragment has several
     harmed: Indexes  # its harmed requests, as indexes into `Evidence.requests`
     felt_ns: int  # when users first noticed it; a request can be due before the fault that harms it
     usual_share: float = 0.0  # of these users' requests, those that meet the criterion without faults
     is_total: bool = False  # these users got no answer at all in its spans
-    row: int = NO_ROW  # the row of the table in which it began; see `attribution/`
-    begins_with_heal: bool = False  # the heal of its row began it, during the turn of another
+    row: int = NO_ROW  # the row of the table in which it began; NO_ROW until `attribution/` decides
+    begins_with_heal: bool = False  # the heal of its row's fault began it, after another row's step
 
     @property
     def slot(self) -> Slot:

@@ -1,4 +1,8 @@
-"""Finds the throughput that a closed loop lost outside its other harms, as when clients hang on after an outage."""
+"""Finds the throughput that a closed loop lost outside its other harms, as when clients hang on after an outage.
+
+In a *closed loop*, clients wait for each answer before they send again. Say that an outage lasts from 5 to 6 s, and its
+requests time out only at 8 s. No request is harmed from 6 to 8 s, but the clients that hang send nothing then.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -29,21 +33,22 @@ def lost_throughput(evidence: Evidence, baseline: Baseline, fragments: Sequence[
     shortfalls = Shortfalls(evidence, baseline.usual)
     is_hung = requests.waits_ns >= slow_from_ns(baseline.waits.p99_ns)[requests.users]
     criterion = Criterion("slow", lambda _: Marked(np.where(is_hung, requests.sizes, 0), requests.sizes))
-    stated = list(closed)
+    known = list(closed)  # the time of these needs no further fragment
     for fragment in closed:
-        due = np.union1d(fragment.harmed, requests.of(fragment.users, fragment.span))
-        hung = requests.where(due[is_hung[due]])
+        indexes = np.union1d(fragment.harmed, requests.of(fragment.users, fragment.span))
+        hung = requests.where(indexes[is_hung[indexes]])
         if not len(hung.sizes):
             continue
         waiting = clipped(Span(int(hung.due_ns[0]), int(hung.ended_ns.max())), evidence.facts.span)
-        covered = (other.spans[0] for other in stated if fragment.users <= other.users)
+        covered = (other.spans[0] for other in known if fragment.users <= other.users)
         for span in shortfalls.within(fragment.users, without(waiting, covered)):
             if length_ns([span]) < LEAST_NS:
                 continue
             felt_ns = span.begin_ns + SLACK_NS
             turn = evidence.facts.turns.at(felt_ns)
+            # A client may hang since before the step of the fragment's row. That time belongs to the earlier step.
             is_of_earlier_turn = turn.span.end_ns <= fragment.felt_ns
             row = turn.row if is_of_earlier_turn else fragment.row
-            shortfall = Fragment(criterion, fragment.users, spans=(span,), harmed=due[:0], felt_ns=felt_ns, row=row)
-            stated.append(shortfall)
+            shortfall = Fragment(criterion, fragment.users, spans=(span,), harmed=indexes[:0], felt_ns=felt_ns, row=row)
+            known.append(shortfall)
             yield shortfall

@@ -2,6 +2,9 @@
 
 Fragments that only chance keeps apart become a *burst*, with one span that includes their gaps. Bursts in which about
 the same share of requests was harmed then become one fragment with several spans.
+
+For example, failures from 5 to 8 s and from 8.1 to 12 s are one burst if 0.1 s without a failure may be chance. If the
+second fragment begins only at 10 s, they are one harm with two spans, unless one has less than half the other's share.
 """
 
 from collections import defaultdict
@@ -13,10 +16,12 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.search.criteria import Marked
 from splitbrain.experiments.results.harms.search.fragment import Fragment
-from splitbrain.experiments.results.harms.search.spared import SPARED, named_users, tallies_of
+from splitbrain.experiments.results.harms.search.spared import named_users, tallies_of
 from splitbrain.experiments.results.harms.search.stretches import CLEAR, HarmTally, is_gap_by_chance, score_of_more
 
-FADING = ("stale", "slow")  # they thin out as replicas or queues catch up, and remain one harm
+# These kinds thin out as replicas or queues catch up, so they remain one harm whatever their shares.
+FADING = ("stale", "slow")
+FAR_LOWER = 0.5  # fragments of other kinds stay apart if one's share is clearly below this part of the other's
 
 
 def joined(evidence: Evidence, fragments: Sequence[Fragment]) -> Iterator[Fragment]:
@@ -44,7 +49,7 @@ def joined(evidence: Evidence, fragments: Sequence[Fragment]) -> Iterator[Fragme
 
 
 def _bursts(
-    evidence: Evidence, marked: Marked, parts: Sequence[Fragment], everything: Sequence[Fragment]
+    evidence: Evidence, marked: Marked, parts: Sequence[Fragment], all_fragments: Sequence[Fragment]
 ) -> list[Fragment]:
     """Some alike fragments in order of time, with each gap closed across which their harm goes on."""
 
@@ -55,11 +60,13 @@ def _bursts(
         both = _tally(evidence, marked, _together([earlier, later]))
         if not is_gap_by_chance(both, int(evidence.requests.sizes[in_gap].sum())):
             return False
-        if later.slot not in FADING and _differ(_tally(evidence, marked, earlier), _tally(evidence, marked, later)):
+        if later.slot not in FADING and _shares_differ(
+            _tally(evidence, marked, earlier), _tally(evidence, marked, later)
+        ):
             return False
         if marked.harmed[in_gap].any():
             return False
-        return not any(other.excludes(later.criterion, later.users) and gap.cut(*other.span) for other in everything)
+        return not any(other.excludes(later.criterion, later.users) and gap.cut(*other.span) for other in all_fragments)
 
     bursts: list[Fragment] = []
     for burst in parts:
@@ -83,16 +90,16 @@ def _by_share(bursts: Sequence[Fragment], tallies: Sequence[HarmTally]) -> list[
     by_largest: dict[HarmTally, list[Fragment]] = defaultdict(list)
     for index in sorted(range(len(bursts)), key=lambda index: -tallies[index].harmed):
         tally = tallies[index]
-        alike = (largest for largest in by_largest if not _differ(largest, tally))
+        alike = (largest for largest in by_largest if not _shares_differ(largest, tally))
         by_largest[next(alike, tally)].append(bursts[index])
     return [_together(sorted(parts, key=lambda part: part.spans)) for parts in by_largest.values()]
 
 
-def _differ(*tallies: HarmTally) -> bool:
-    """Whether one of two spans has a far lower share. Its first request says nothing, since it is always harmed."""
-    without_first = (HarmTally(max(0, harmed - 1), max(0, judged - 1)) for harmed, judged in tallies)
+def _shares_differ(first: HarmTally, second: HarmTally) -> bool:
+    """Whether one of two fragments has a far lower share. Their first requests don't count, being always harmed."""
+    without_first = (HarmTally(max(0, harmed - 1), max(0, judged - 1)) for harmed, judged in (first, second))
     low, high = sorted(without_first, key=lambda tally: tally.share)
-    return low.share < SPARED * high.share and score_of_more(high, low) >= CLEAR
+    return low.share < FAR_LOWER * high.share and score_of_more(high, low) >= CLEAR
 
 
 def _together(parts: Sequence[Fragment]) -> Fragment:

@@ -30,15 +30,21 @@ def long_pauses(evidence: Evidence, fragments: Sequence[Fragment]) -> list[Fragm
         for span in Arrivals(evidence, evidence.requests.sizes, users).long_pauses(evidence.facts.span):
             during = [fragment for fragment in harms_of_users if span.cut(*fragment.span)]
             if (
-                during
-                and not _is_stated(users, span, [*outages, *pauses])
-                and not _is_chance(evidence, users, span, during)
+                not during
+                or _is_known_outage(users, span, [*outages, *pauses])
+                or _is_chance(evidence, users, span, during)
             ):
-                first = _fragment_at_beginning(span, during)
-                felt_ns = max(span.begin_ns + SLACK_NS, first.felt_ns)
-                pause = first._replace(users=users, spans=(span,), harmed=first.harmed[:0], felt_ns=felt_ns)
-                pauses.append(pause._replace(is_total=True))
+                continue
+            pauses.append(_pause(users, span, _fragment_at_beginning(span, during)))
     return pauses
+
+
+def _pause(users: UserSet, span: Span, first: Fragment) -> Fragment:
+    """A pause with the criterion and the row of the fragment in which it began."""
+    no_requests = first.harmed[:0]  # the other fragments count them
+    # The last answer comes a little before the fault, and the pause must not seem to precede its fault.
+    felt_ns = max(span.begin_ns + SLACK_NS, first.felt_ns)
+    return first._replace(users=users, spans=(span,), harmed=no_requests, felt_ns=felt_ns, is_total=True)
 
 
 def _nameable_users(evidence: Evidence) -> Iterator[UserSet]:
@@ -47,15 +53,15 @@ def _nameable_users(evidence: Evidence) -> Iterator[UserSet]:
         yield from dict.fromkeys((users, *by_region(evidence.facts, users), *by_function(evidence.facts, users)))
 
 
-def _is_stated(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool:
-    """Whether known outages cover nearly all of a pause, for each of its users.
+def _is_known_outage(users: UserSet, pause: Span, outages: Sequence[Fragment]) -> bool:
+    """Whether known outages cover all but less than a second of a pause, for each of its users.
 
     They need not cover all of it, since fewer users always wait a little longer for their next answer than all do.
     """
     during = [outage for outage in outages if pause.cut(*outage.span)]
     for group in users:
-        stated = union(outage.span for outage in during if group in outage.users)
-        covered_ns = max((pause.cut(*span) for span in stated), default=0)
+        known = union(outage.span for outage in during if group in outage.users)
+        covered_ns = max((pause.cut(*span) for span in known), default=0)
         if length_ns([pause]) - covered_ns >= LONG_PAUSE_NS:
             return False
     return True
@@ -80,7 +86,7 @@ def _indexes_in(evidence: Evidence, fragments: Sequence[Fragment]) -> Indexes:
 
 
 def _fragment_at_beginning(span: Span, during: Sequence[Fragment]) -> Fragment:
-    """The fragment that has most of a pause's first second; of several, the newest."""
+    """The fragment that has most of a pause's first second; of several, the newest. If none has, the oldest."""
     beginning = Span(span.begin_ns, span.begin_ns + LONG_PAUSE_NS)
     early = [fragment for fragment in during if 2 * beginning.cut(*fragment.span) >= LONG_PAUSE_NS]
     if early:

@@ -3,6 +3,9 @@
 *Lag* is the time for which the machine kept a run's hosts waiting. It explains a wait, a harm or a change if it can
 account for half of it. `request_lag.py` has given each request its lag. This file applies the rule to harms, and
 `compare/users/machine_lag.py` to the changes between two sides.
+
+For example, a request that took 110 ms instead of the usual 10 ms is explained by 50 ms of lag. A failed request
+needs lag for half of its whole wait. A fragment that lag explains becomes no harm, but a `LateTime`.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -21,11 +24,11 @@ from splitbrain.experiments.results.store.harms import Impact, LateTime, SpanMs
 from splitbrain.experiments.results.store.lag import EXPLAINS, IDLE_LAG_MS, LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
 
-LATE_NS = 2 * IDLE_LAG_MS * 1e6  # of a request
+LATE_NS = 2 * IDLE_LAG_MS * 1e6  # a request with so much lag shows a busy machine; even an idle one has half of it
 
 
 def is_due_to_lag(evidence: Evidence, baseline: Baseline, fragment: Fragment) -> bool:
-    """Whether lag explains most of a fragment's requests. One that recurs without lag stays whole."""
+    """Whether lag explains at least half of a fragment's requests. If not, all of them count as harmed."""
     if fragment.slot == "stale":
         return False
     harmed = evidence.requests.where(fragment.harmed)
@@ -56,8 +59,8 @@ def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
     return replace(
         impact,
         machine_late=tuple(times),
-        lag_factors=facts.lag_factors
-        or lag_factors(evidence, WITH_FACTORS, {}),  # release 49eeb5e kept none in the facts
+        # Release 49eeb5e kept no factors in the facts.
+        lag_factors=facts.lag_factors or lag_factors(evidence, WITH_FACTORS, {}),
         lag_margin_ms=facts.lag_margin_ms,
         lag_nears_timeout=facts.lag_nears_timeout,
     )
@@ -66,7 +69,13 @@ def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
 def lagging_users(
     waits_ms: Iterable[tuple[UserGroup, float]], best_waits_ms: Mapping[UserGroup, float], *, is_late: bool = False
 ) -> tuple[UserGroup, ...]:
-    """The groups whose median wait is mostly lag."""
+    """The groups whose median wait is mostly lag.
+
+    Args:
+        waits_ms: each group's median wait, as measured.
+        best_waits_ms: the same without the lag.
+        is_late: whether the run has any `LateTime`.
+    """
     return tuple(
         group for group, wait_ms in waits_ms if LagRange("latency_p50_ms", wait_ms, best_waits_ms[group], is_late).bound
     )
@@ -99,6 +108,7 @@ def without_lag(evidence: Evidence) -> Evidence:
 
 
 def _are_most(requests: RequestColumns, is_chosen: Mask) -> bool:
+    """Whether at least half of some requests are chosen."""
     return bool(requests.sizes[is_chosen].sum() >= EXPLAINS * requests.sizes.sum())
 
 

@@ -35,9 +35,11 @@ class Remainder:
         self.criterion = criterion
         self.taken = list(taken)
         self._requests = evidence.requests
-        harmed, judged = criterion.signs(evidence)
+        harmed, judged = criterion.mark_for_search(evidence)
         self.marked = Marked(np.where(is_searched, harmed, 0), judged.copy())
-        if criterion.slot == "slow":  # against a calm run, the time before the faults is searched only for its counts
+        if criterion.slot == "slow":
+            # Against a calm run, the time before the first fault is searched too, since every failed, refused or stale
+            # request must be counted. Slow ones need not be, and no fault can have slowed these.
             self.marked.harmed[evidence.requests.ended_ns < (evidence.facts.disturbed_ns or 0)] = 0
         self._measured = evidence.facts.span
         # For each group of users, the spans that harms have taken: in order, and apart from each other.
@@ -48,8 +50,8 @@ class Remainder:
 
     def harmed(self, users: UserSet, span: Span) -> Indexes:
         """Some users' requests that were due in a span, and meet the criterion."""
-        due = self._requests.of(users, span)
-        return due[self.marked.harmed[due] > 0]
+        indexes = self._requests.of(users, span)
+        return indexes[self.marked.harmed[indexes] > 0]
 
     def free_parts(self, users: UserSet, span: Span) -> list[Span]:
         """The parts of a span that no harm of any of these users has taken."""
@@ -77,10 +79,10 @@ class Remainder:
         self._occupy(fragment.users, due)
 
     def remove(self, users: UserSet, span: Span) -> None:
-        """Unmarks the requests that were due in a span, which leaves them out of the further search."""
-        due = self._requests.of(users, span)
-        self.marked.harmed[due] = 0
-        self.marked.judged[due] = 0
+        """Leaves the requests that were due in a span out of the further search. Unlike `take`, it takes no time."""
+        indexes = self._requests.of(users, span)
+        self.marked.harmed[indexes] = 0
+        self.marked.judged[indexes] = 0
 
     def _occupy(self, users: UserSet, span: Span) -> None:
         """Removes the requests of a span, and keeps later harms of these users out of that time."""

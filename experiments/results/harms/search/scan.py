@@ -9,7 +9,7 @@ unharmed users can hide a few harmed ones. Each stretch is a *candidate*. It is 
 candidates, or recorded as a *fragment*: a piece of harm with one set of users and one span of time.
 
 Three words describe a request:
-  harmed   it shows the harm that the criterion looks for (`Criterion.signs`).
+  harmed   it shows the harm that the criterion looks for (`Criterion.mark_for_search`).
   marked   it is harmed and still in the remainder. The search sees only these, and recording a fragment unmarks them.
   counted  it is harmed and adds to the size of a fragment (`Criterion.mark`). Nearly all harmed requests do. The
            exception is a slow refusal in a closed loop, which shows slowness but is no slow answer.
@@ -208,7 +208,7 @@ class _Search:
         return [nearby for nearby in self._candidates(fewer_users, [searched]) if span.cut(*nearby.span) > 0]
 
     def _open_loop_span(self, due_indexes: Indexes, stretch: Stretch) -> Span:
-        """The span of a stretch of users who send at a fixed rate. `stretch` has indexes into `due_rows`.
+        """The span of a stretch of users who send at a fixed rate. `stretch` has indexes into `due_indexes`.
 
         The harm began and ended at some time between two requests, so the span reaches halfway to the requests before
         and after the stretch. It is not extended back beyond the first fault.

@@ -1,4 +1,7 @@
-"""The times at which a closed loop had less than its usual throughput."""
+"""The times at which a closed loop had less than its usual throughput.
+
+In a *closed loop*, clients wait for each answer before they send again, so any harm costs them throughput.
+"""
 
 from collections.abc import Sequence
 from itertools import pairwise
@@ -11,10 +14,10 @@ from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
 from splitbrain.experiments.results.harms.search.throughput import Throughput
 from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT
 
-CLEARLY_LESS = 0.8  # of the usual throughput
+CLEARLY_LESS = 0.8  # so small a share of the usual throughput is no chance; `LESS_THROUGHPUT` is a milder limit
 LEAST_WINDOW_NS = 500_000_000  # throughput is measured over windows of at least this length
 LEAST_ANSWERS = 25  # and long enough for so many answers at the usual rate
-MOST_WINDOWS = 200  # of a span
+MOST_WINDOWS = 200  # a long span gets longer windows instead of more, which limits the work
 
 
 class Shortfalls:
@@ -25,7 +28,11 @@ class Shortfalls:
         self.usual = Throughput(usual)
 
     def within(self, users: UserSet, spans: Sequence[Span]) -> list[Span]:
-        """The parts of some spans in which the throughput was not back."""
+        """The parts of some spans in which the throughput was low: their windows that are below `LESS_THROUGHPUT`.
+
+        Among many windows, some are a little low by chance. So they count only if the spans are low as a whole, or if
+        those windows together are below `CLEARLY_LESS`.
+        """
         usual_ops_s = self.usual.overall_ops_s(users)
         if not usual_ops_s:
             return []
@@ -36,7 +43,6 @@ class Shortfalls:
         window_ns = max(LEAST_WINDOW_NS, LEAST_ANSWERS * 1e9 / usual_ops_s)
         all_windows = (window for span in spans for window in windows(span, window_ns))
         low = union(window for window in all_windows if kept_share([window]) < LESS_THROUGHPUT)
-        # Among many windows, some are a little low by chance.
         return low if kept_share(spans) < LESS_THROUGHPUT or kept_share(low) < CLEARLY_LESS else []
 
 

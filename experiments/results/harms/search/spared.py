@@ -1,4 +1,9 @@
-"""Tells the users that a stretch of harm has hit from the regions or functions that it has spared."""
+"""Tells the users that a stretch of harm has hit from the regions or functions that it has spared.
+
+A *group* is the users who call one function of a workload from one region. Their *excess* is their share of harmed
+requests minus their usual share. If 40% of the requests fail in `eu` and none usually do, `us` is spared with 19%, but
+not with 21%. It is not spared either if the requests are too few to show the difference clearly.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
@@ -44,11 +49,12 @@ def tallies_of(evidence: Evidence, marked: Marked, chosen: Indexes | slice) -> T
 
 
 def by_region(facts: Facts, users: UserSet) -> list[UserSet]:
+    """Divides some users into one set for each region."""
     return _divided({group: facts.users[group].region for group in users})
 
 
 def by_function(facts: Facts, users: UserSet) -> list[UserSet]:
-    """The users of a closed loop stay together, since each of its clients calls all its functions."""
+    """Divides some users by function. Those of a closed loop stay together, since each client calls all functions."""
     if facts.is_closed(users):
         return [users]
     return _divided({group: facts.users[group].function for group in users})
@@ -71,7 +77,10 @@ def subsets_of(facts: Facts, users: UserSet) -> list[UserSet]:
 
 
 def hit_users(facts: Facts, users: UserSet, seen: Tallies, usual: Tallies) -> UserSet:
-    """The users without the regions, or else the functions, that were spared beyond chance."""
+    """The users without the regions or the functions that were spared. Of several such cuts, the clearest counts.
+
+    `seen` has the requests of the stretch, and `usual` those without faults.
+    """
     regions = by_region(facts, users)
     functions = by_function(facts, users)
     if cuts := [*_cuts(regions, seen, usual), *_cuts(functions, seen, usual)]:
@@ -80,7 +89,10 @@ def hit_users(facts: Facts, users: UserSet, seen: Tallies, usual: Tallies) -> Us
 
 
 def named_users(facts: Facts, users: UserSet, seen: Tallies) -> UserSet:
-    """Leaves out the regions without a harmed request, unless the users are in all regions, so that none is named."""
+    """The users without the regions that have no harmed request, so that a harm never names such a region.
+
+    Users in all regions of their workload stay whole, since their harm names no region.
+    """
     regions = by_region(facts, users)
     if len(regions) == len(by_region(facts, facts.workload_of(users))):
         return users

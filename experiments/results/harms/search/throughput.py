@@ -31,7 +31,7 @@ class Throughput:
         return self._overall_ops_s[users]
 
     def ops_s(self, users: UserSet, spans: Sequence[Span]) -> float:
-        """The throughput within some spans."""
+        """The answers a second that arrived within some spans, whenever their requests were due."""
         answers = 0
         for span in spans:
             open_indexes = self._open_in(users, span)
@@ -41,7 +41,10 @@ class Throughput:
         return answers * 1e9 / max(1, sum(end_ns - begin_ns for begin_ns, end_ns in spans))
 
     def share_of_time(self, users: UserSet, spans: Sequence[Span], counts: Column) -> float:
-        """The share of the users' time in some spans in which they waited for the requests that `counts` counts."""
+        """The share of the users' time in some spans in which they waited for the requests that `counts` counts.
+
+        If every other request fails after 30 ms and the rest take 10 ms, the failures have 75% of the time.
+        """
         counted_ns = all_ns = 0.0
         for span in spans:
             open_indexes = self._open_in(users, span)
@@ -51,7 +54,7 @@ class Throughput:
         return counted_ns / max(1.0, all_ns)
 
     def _open_in(self, users: UserSet, span: Span) -> Indexes:
-        """The requests that were open at some time in a span, and a few more."""
+        """The requests that were waiting at some time in a span, and a few that had ended before it."""
         first = int(self._all_ended_ns.searchsorted(span.begin_ns))
         since_ns = int(self._requests.due_ns[first]) if first < len(self._all_ended_ns) else span.end_ns
         return self._requests.of(users, Span(min(since_ns, span.end_ns), span.end_ns))

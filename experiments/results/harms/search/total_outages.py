@@ -35,6 +35,8 @@ class OutageSearch:
     """Finds total outages among the harmed requests of some users in a span. An outage may reach beyond that span.
 
     It considers only the *remainder*: the requests and the times that no harm has taken yet.
+
+    `scan.py` tries `longer_of_some`, then `of_most`, and then `longest_in`. Each returns None if it finds no outage.
     """
 
     def __init__(self, evidence: Evidence, baseline: Baseline, remainder: Remainder) -> None:
@@ -59,7 +61,10 @@ class OutageSearch:
         return None if are_failures_by_chance(self._evidence, outage.users, unanswered, among=others) else outage
 
     def longer_of_some(self, users: UserSet, span: Span) -> TotalOutage | None:
-        """An outage of only some of these users that lasts beyond the harm of them all, which would cut it short."""
+        """An outage of only some of these users that lasts beyond the harm of them all, which would cut it short.
+
+        If nobody is answered from 5 to 15 s, and `us` only from 15.5 s on, this is the outage of `us` from 5 to 15.5 s.
+        """
         shared_outage = self.of_most(users, span)
         shared_time = shared_outage.due if shared_outage else span
 
