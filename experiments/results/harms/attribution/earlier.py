@@ -1,14 +1,17 @@
-"""Remembers the latest fragments that each row of the table got, with which the rules compare the next one."""
+"""Remembers the latest fragments that each row of the table got, with which the rules compare the next one.
+
+A *fragment* is some users and a time in which they were harmed. Its *row* stands for the step that is blamed for it.
+"""
 
 from collections import defaultdict, deque
 
 import numpy as np
 
-from splitbrain.experiments.results.harms.attribution.levels import ENOUGH
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, UserSet
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 
-RECENT = 40  # only so many of the latest fragments of each row are kept
+RECENT = 40  # only so many of the latest fragments of each row are kept, which limits the work in a long run
+FIRST_FAILURES = 10  # the commonest error of so many is the one with which a fragment begins
 
 
 class EarlierFragments:
@@ -38,6 +41,6 @@ class EarlierFragments:
             return alike
         # Failures are a new kind of harm if they begin with a new error. One that comes only later says nothing of the
         # step: timeouts give way to refusals once a failure detector has noticed the server that died before it.
-        commonest_error = np.bincount(self._errors[fragment.harmed[:ENOUGH]]).argmax()
-        is_known_error = any(commonest_error in self._errors[other.harmed] for other in alike)
+        first_error = np.bincount(self._errors[fragment.harmed[:FIRST_FAILURES]]).argmax()
+        is_known_error = any(first_error in self._errors[other.harmed] for other in alike)
         return alike if is_known_error else []

@@ -2,6 +2,7 @@
 
 `rules.py` begins by blaming the step in whose turn a fragment was felt (`Fragment.felt_ns`). But a request can be
 due in one turn, and be harmed only by the next step. Such a fragment, or such a part of it, is felt at that next step.
+A step's *turn* lasts until the next step.
 """
 
 from collections.abc import Iterator, Sequence
@@ -12,10 +13,10 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Mask, RequestColumns
 from splitbrain.experiments.results.harms.search.fragment import Fragment
 
-AT_ONCE_NS = 500_000_000  # a harm that begins so soon after a change is no coincidence
-SETTLED_NS = 2_000_000_000  # by then, a change has had its effect
-WINDOW_NS = 5_000_000_000  # the recent past, with which a harm is compared
-NORMAL_WAIT = 90  # the percentile of the recent waits up to which a wait is normal
+SETTLED_NS = 2_000_000_000  # a harm that is felt sooner after a step stays with that step
+LEAST_NORMAL_WAIT_NS = 500_000_000  # a wait of this length is always taken as normal
+RECENT_NS = 5_000_000_000  # the waits of so long a time before a fragment show what is normal
+NORMAL_PERCENTILE = 90  # the percentile of the recent waits up to which a wait is normal
 
 
 def split_at_next_step(evidence: Evidence, fragment: Fragment) -> list[Fragment]:
@@ -79,7 +80,7 @@ def with_felt_time_corrected(evidence: Evidence, fragment: Fragment) -> Fragment
     if is_soon_after_step or is_last_turn:
         return fragment
 
-    overdue_ns = int(fragment.felt_ns + max(AT_ONCE_NS, _normal_wait_ns(evidence, fragment)))
+    overdue_ns = int(fragment.felt_ns + max(LEAST_NORMAL_WAIT_NS, _normal_wait_ns(evidence, fragment)))
     if overdue_ns < next_step_ns:
         return fragment
     # A pause (`Fragment.is_pause`) has no requests of its own, so this test never holds it back.
@@ -92,12 +93,12 @@ def with_felt_time_corrected(evidence: Evidence, fragment: Fragment) -> Fragment
 def _normal_wait_ns(evidence: Evidence, fragment: Fragment) -> float:
     """The longest wait that was normal for a fragment's users just before it; 0 if they got no answer then."""
     recent = evidence.requests.where(
-        evidence.requests.of(fragment.users, Span(fragment.felt_ns - WINDOW_NS, fragment.span.begin_ns))
+        evidence.requests.of(fragment.users, Span(fragment.felt_ns - RECENT_NS, fragment.span.begin_ns))
     )
     waits_ns = recent.waits_ns[(recent.answered > 0) & (recent.ended_ns <= fragment.felt_ns)]
     if not len(waits_ns):
         return 0
-    return float(np.percentile(waits_ns, NORMAL_WAIT))
+    return float(np.percentile(waits_ns, NORMAL_PERCENTILE))
 
 
 def parts_in(evidence: Evidence, fragment: Fragment, spans: Sequence[Span]) -> Iterator[Fragment]:

@@ -1,6 +1,9 @@
 """Finds the harms that go on during the turns of later rows, so that those rows' cells can mention them.
 
 A harm is counted only in the row in which it began. A row's *turn* lasts from its step until the next step.
+
+For example, step A makes requests fail from 5 to 14 s, and step B comes at 10 s. All failures count in A's row. B's row
+gets an `Ongoing`, which says that A's harm went on for 4 s.
 """
 
 from collections import defaultdict
@@ -15,10 +18,14 @@ from splitbrain.experiments.results.harms.evidence.spans import clipped, length_
 from splitbrain.experiments.results.harms.evidence.turns import RowTurns, Turn
 from splitbrain.experiments.results.harms.measure.sums import AS_LONG
 from splitbrain.experiments.results.harms.search.fragment import Fragment
-from splitbrain.experiments.results.harms.search.stretches import CLEAR, GAP_NS
+from splitbrain.experiments.results.harms.search.stretches import GAP_NS
 from splitbrain.experiments.results.store.harms import Ongoing, Topic
 
-MILDER = 0.5  # a harm has become milder if its level is below this share of the earlier one
+MILDER = 0.5  # a harm has become milder if its `_level` is below this share of the earlier one
+LEAST_FOR_LEVEL = 10  # fewer harmed requests show no level
+LEAST_OVERLAP_NS = 2 * SLACK_NS  # a shorter time in a turn means nothing, since the edges of a harm are not exact
+LEAST_PROLONGED_NS = GAP_NS  # a later fault prolongs a harm only if that outlasts its own fault by so long
+LEAST_WELL_NS = GAP_NS  # a harm is over only if users were then seen to fare well for so long
 
 
 class _Overlap(NamedTuple):
@@ -59,8 +66,11 @@ def _goes_on_in(evidence: Evidence, fragment: Fragment, turn: Turn) -> bool:
         return False
     if fragment.begins_with_heal and turn.span.begin_ns <= fragment.felt_ns:
         return False  # it began only in this turn, with the heal of its own row
-    has_failures = fragment.slot != "slow" and (evidence.requests.due_ns[fragment.harmed] >= turn.span.begin_ns).any()
-    return bool(has_failures) or turn.span.cut(*fragment.span) >= 2 * SLACK_NS
+    if turn.span.cut(*fragment.span) >= LEAST_OVERLAP_NS:
+        return True
+    # However brief the overlap is, a failed, refused or stale request in the turn must not go unmentioned.
+    is_due_since_step = evidence.requests.due_ns[fragment.harmed] >= turn.span.begin_ns
+    return fragment.slot != "slow" and bool(is_due_since_step.any())
 
 
 def _longest_users(overlaps: Sequence[_Overlap]) -> UserSet:
@@ -83,9 +93,11 @@ def _prolonged(turns: RowTurns, overlaps: Sequence[_Overlap]) -> Iterator[Span]:
         span = overlap.span
         earlier = turns.last_in_force(overlap.fragment.row, span.begin_ns)
         later = turns.last_in_force(overlap.turn.row, span.begin_ns + SLACK_NS)
-        if earlier is None or later is None or later.begin_ns > earlier.end_ns + GAP_NS:
-            continue  # a harm that has outlasted its fault needs no other
-        if span.cut(earlier.end_ns, later.end_ns) >= GAP_NS:
+        if earlier is None or later is None:
+            continue
+        if later.begin_ns > earlier.end_ns + GAP_NS:
+            continue  # the harm had outlasted its own fault already, so the later one is not what keeps it going
+        if span.cut(earlier.end_ns, later.end_ns) >= LEAST_PROLONGED_NS:
             yield clipped(span, Span(earlier.end_ns, later.end_ns))
 
 
@@ -94,9 +106,10 @@ def _is_over(overlaps: Sequence[_Overlap], fragments: Sequence[Fragment]) -> boo
     turn_span = overlaps[0].turn.span
     span, *later_spans = union(overlap.span for overlap in overlaps)
     begins_with_step = span.begin_ns <= turn_span.begin_ns + GAP_NS
-    rest = Span(span.end_ns + GAP_NS, turn_span.end_ns)
-    if later_spans or not begins_with_step or length_ns([rest]) < GAP_NS:
+    rest = Span(span.end_ns + GAP_NS, turn_span.end_ns)  # a shorter recovery would not end the harm
+    if later_spans or not begins_with_step or length_ns([rest]) < LEAST_WELL_NS:
         return False
+    # Any later harm counts, except that stale reads say nothing about the end of another kind.
     slots = {overlaps[0].fragment.slot, "failed", "refused", "slow"}
     return not any(rest.cut(*fragment.span) for fragment in fragments if fragment.slot in slots)
 
@@ -107,7 +120,7 @@ def _is_milder(evidence: Evidence, overlaps: Sequence[_Overlap], fragments: Sequ
     step_ns = overlaps[0].turn.span.begin_ns
     alike = [other for other in fragments if other.row == first.row and other.slot == first.slot]
     earlier = [other for other in alike if other.felt_ns < step_ns]
-    if not earlier or len(earlier[-1].harmed) < 2 * CLEAR:  # too few requests to show a level
+    if not earlier or len(earlier[-1].harmed) < LEAST_FOR_LEVEL:
         return False
     return _level(evidence, [overlap.fragment for overlap in overlaps]) < MILDER * _level(evidence, earlier[-1:])
 

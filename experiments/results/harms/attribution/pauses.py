@@ -19,6 +19,9 @@ def pauses_with_rows(evidence: Evidence, pauses: Sequence[Fragment], fragments: 
 
     A pause comes with the row of the fragment in which it began. If that row has had no such time without answers,
     the pause is a new harm, and goes to the row of the latest step before users felt it.
+
+    For example, a third of the requests fail under step A, and after step B none is answered for 3 s. The pause is B's,
+    unless it overlaps a total outage of A, A had several pauses of 1.5 s or more, or it follows a heal.
     """
     outages = [fragment for fragment in fragments if fragment.is_total]
     attributed = []

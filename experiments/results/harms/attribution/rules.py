@@ -12,7 +12,8 @@ A fragment's *own row* is that in whose turn users first felt it. It stays there
 So a row never gets a kind of harm that its users first met under a later step, nor an error that came with that step.
 
 `with_rows` and `_with_row_of_whole` have the order of the rules. Each rule is one function, below its thresholds. No
-threshold serves two rules, except through `_takes_over`, which is the exception to rules 1 and 3.
+threshold serves two rules, except through `_takes_over`, which is the exception to rules 1 and 3. In all rules, `row`
+is the other row that is tried, and `fragment.row` is the own row.
 """
 
 from collections.abc import Sequence
