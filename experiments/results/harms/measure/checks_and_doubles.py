@@ -1,6 +1,7 @@
 """The harms that follow from a summary, and need no requests: checks that did not pass, and doubles.
 
-A *double* is a message or an event that had its effect more than once.
+A *double* is a message or an event that had its effect more than once. The *usual harms* are those that a design
+has without faults too. Its *calm run* is a run without faults.
 """
 
 from collections.abc import Iterator
@@ -13,7 +14,9 @@ from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm
 
 # By the name of each metric that counts doubles, what it counts. A metric's `harm` is a kind and an item.
-_ITEMS = {name: metric.harm[1] for name, metric in METRICS.items() if metric.harm and metric.harm[0] == "doubled"}
+_DOUBLED_ITEMS = {
+    name: metric.harm[1] for name, metric in METRICS.items() if metric.harm and metric.harm[0] == "doubled"
+}
 
 
 def with_checks(summary: Summary, calm: Summary | None = None) -> Summary:
@@ -30,7 +33,7 @@ def with_checks(summary: Summary, calm: Summary | None = None) -> Summary:
         calm_results = {(harm.check, harm.is_unknown) for harm in _not_passed(calm)}
         usual = [harm for harm in checks if (harm.check, harm.is_unknown) in calm_results]
     else:
-        usual = [harm for harm in checks if _is_before(harm, impact.disturbed_from_ms)]
+        usual = [harm for harm in checks if _is_before_faults(harm, impact.disturbed_from_ms)]
     added = [harm for harm in checks if harm not in usual]
     impact = replace(
         impact, harms=_checks_first(added, impact.harms), usual_harms=_checks_first(usual, impact.usual_harms)
@@ -45,6 +48,7 @@ def _checks_first(checks: list[Harm], harms: tuple[Harm, ...]) -> tuple[Harm, ..
 
 
 def _not_passed(summary: Summary) -> list[Harm]:
+    """A harm for each check that failed, and an unknown harm for each that could not decide."""
     harms = []
     for name, verdict in summary.verdicts.items():
         if verdict.valid is not True:
@@ -67,7 +71,8 @@ def _not_passed(summary: Summary) -> list[Harm]:
     return harms
 
 
-def _is_before(harm: Harm, fault_ms: float | None) -> bool:
+def _is_before_faults(harm: Harm, fault_ms: float | None) -> bool:
+    """Whether a check failed before the first fault. `fault_ms` is None if the run had no fault."""
     return fault_ms is None or any(end_ms < fault_ms for _, end_ms in harm.spans_ms)
 
 
@@ -90,7 +95,7 @@ def with_doubles(summary: Summary, calm: Summary | None = None) -> Summary:
 
 
 def _doubles(summary: Summary) -> Iterator[Harm]:
-    for name, item in _ITEMS.items():
+    for name, item in _DOUBLED_ITEMS.items():
         if count := int(summary.metrics.get(name, 0)):
             yield Harm(
                 kind="doubled", users=(), share=None, length_ms=None, spans_ms=(), cause=None, count=count, item=item

@@ -1,4 +1,8 @@
-"""Turns a fragment, which says only who was harmed and when, into a `Harm` with its share, length, cause and waits."""
+"""Turns a fragment, which says only who was harmed and when, into a `Harm` with its share, length, cause and waits.
+
+For example, 200 requests of a fragment's users were due in its 4 s, and 50 of them failed. The harm has a count of 50,
+a share of 25% and a length of 4 s. `store/harms.py` explains each field.
+"""
 
 from collections.abc import Callable, Sequence
 from functools import cached_property, lru_cache
@@ -23,6 +27,7 @@ from splitbrain.experiments.results.store.harms import TOO_FEW_REPLICAS, Cause, 
 NEARLY_ALL = 0.9  # the share of a time that a harm must cover to last throughout it
 MOST_CRITERIA = 8  # the marked requests of only so many are cached, since each sum of harms brings a new criterion
 LEAST_SLOW = 5  # a group needs so many slow requests for its median wait to count
+BRIEF_FAULT_NS = 2 * SLACK_NS  # what follows so brief a fault is the effect of the fault, not of its heal
 
 
 class HarmMeasure:
@@ -48,17 +53,17 @@ class HarmMeasure:
         """The harm that a fragment stands for."""
         # An index may stand for several requests. In `harmed`, its size counts only those that met the criterion.
         harmed = self._requests._replace(sizes=self._marked(fragment.criterion).harmed).where(fragment.harmed)
-        due = self._due_during(fragment)
-        harm = self._basic_harm(fragment, harmed, due)
-        if harm.count:
-            if fragment.slot == "stale":
-                return replace(harm, reply=nothing_found(self.facts.replies, harm.users))
+        due_indexes = self._due_during(fragment)
+        harm = self._basic_harm(fragment, harmed, due_indexes)
+        if harm.count and fragment.slot == "stale":
+            return replace(harm, reply=nothing_found(self.facts.replies, harm.users))
+        if harm.count:  # a pause has no requests of its own, nor has a closed loop's lost throughput
             if fragment.slot == "slow":
                 harm = _with_waits(harm, harmed, self._baseline.usual_wait_ns(harmed.users))
             else:
                 harm = self._with_reply(harm, harmed)
             if fragment.slot == "failed" and fragment.is_total:
-                harm = self._with_waiting(harm, self._requests.where(due))
+                harm = self._with_answers_after_outage(harm, self._requests.where(due_indexes))
             if fragment.slot == "refused":
                 harm = replace(harm, refused=harm.count, refusal=self._commonest_error(harmed).removeprefix(REFUSED))
         if self.facts.is_closed(fragment.users):
@@ -70,20 +75,19 @@ class HarmMeasure:
         in_spans = np.concatenate([self._requests.of(fragment.users, span) for span in fragment.spans])
         return np.union1d(fragment.harmed, in_spans)
 
-    def _basic_harm(self, fragment: Fragment, harmed: RequestColumns, due: Indexes) -> Harm:
+    def _basic_harm(self, fragment: Fragment, harmed: RequestColumns, due_indexes: Indexes) -> Harm:
         """A harm with the fields that every kind has."""
         slot = fragment.slot
         count = int(harmed.sizes.sum())
-        could_be_harmed = (
-            self._requests.answered if slot == "stale" else self._requests.sizes
-        )  # only an answer can be stale
+        # Only an answer can be stale.
+        could_be_harmed = self._requests.answered if slot == "stale" else self._requests.sizes
         cause = None
         if count and slot != "stale":
             cause = self._cause(harmed, with_errors=slot == "failed")
         return Harm(
             kind="failed" if slot == "refused" else slot,
             users=self.facts.groups(fragment.users),
-            share=count / max(1, int(could_be_harmed[due].sum())),
+            share=count / max(1, int(could_be_harmed[due_indexes].sum())),
             length_ms=length_ns(fragment.spans) / 1e6,
             spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in fragment.spans),
             cause=cause,
@@ -94,22 +98,25 @@ class HarmMeasure:
             usual_share=float(fragment.usual_share),
             traffic_share=float(self._requests_by_group[list(fragment.users)].sum() / self._requests_by_group.sum()),
             is_throughout=self._is_throughout(fragment),
-            is_after_heal=all(map(self._is_after_heal, fragment.spans)),
+            is_after_heal=all(map(self._is_after_all_heals, fragment.spans)),
             follows_heal=self._follows_heal(fragment),
             lasts_to_end=self._lasts_to_end(fragment),
             is_total=fragment.is_total,
             slow_from_ms=self._slow_from_ms(fragment),
         )
 
-    def _with_waiting(self, outage: Harm, due: RequestColumns) -> Harm:
-        """Adds the requests that were answered after an outage. If they outnumber its failures, their cause counts."""
+    def _with_answers_after_outage(self, outage: Harm, due: RequestColumns) -> Harm:
+        """Adds the requests that were answered after an outage. If they outnumber its failures, their cause counts.
+
+        `due` has all requests that were due in the outage.
+        """
         classes = classify(Evidence(self.facts, due), [outage])
         waited = due._replace(sizes=classes.slow)
         count = int(waited.sizes.sum())
         cause = self._cause(waited, with_errors=False) if count > outage.count else None
         cause = cause or outage.cause
         if cause and cause.kind == "error":
-            return replace(outage, waited=count)
+            return replace(outage, waited=count)  # an answer has no error, so the share stays that of the failures
         cause_share = self._share_with(cause, due._replace(sizes=classes.failed + classes.slow))
         return replace(outage, waited=count, cause=cause, cause_share=cause_share)
 
@@ -194,7 +201,11 @@ class HarmMeasure:
         return self._covers(fragment, Span(last_span.begin_ns, end_ns))
 
     def _covers(self, fragment: Fragment, time: Span) -> bool:
-        """Whether a fragment covers nearly all of a time, and no requests in the gaps show a recovery."""
+        """Whether a fragment covers nearly all of a time, and no requests in the gaps show a recovery.
+
+        For a total outage, one unharmed request in a gap shows a recovery. Other harms spare some requests anyway, so a
+        gap must clearly have fewer harmed ones than the whole time. A pause has no requests, so it may have no gap.
+        """
         gaps = without(time, fragment.spans)
         if length_ns(gaps) > (1 - NEARLY_ALL) * length_ns([time]):
             return False
@@ -208,17 +219,17 @@ class HarmMeasure:
         return all(score_of_more(whole_tally, tally) < CLEAR for tally in gap_tallies)
 
     def _follows_heal(self, fragment: Fragment) -> bool:
-        """Whether each span of a fragment began after a heal of its row's faults."""
+        """Whether each span of a fragment began after a heal of its own row's faults. Others may still be active."""
         for span in fragment.spans:
             felt_ns = max(fragment.felt_ns, span.begin_ns + SLACK_NS)
             in_force = self.facts.turns.last_in_force(fragment.row, felt_ns)
             if in_force is None or felt_ns < in_force.end_ns:
                 return False
-            if length_ns([in_force]) <= 2 * SLACK_NS:
-                return False  # what follows so brief a fault is the effect of the fault, not of its heal
+            if length_ns([in_force]) <= BRIEF_FAULT_NS:
+                return False
         return True
 
-    def _is_after_heal(self, span: Span) -> bool:
+    def _is_after_all_heals(self, span: Span) -> bool:
         """Whether no fault of any row is active in a span, and the last change before it was a heal."""
         begun = [fault.span for fault in self.facts.faults if fault.span.begin_ns < span.end_ns]
         if not begun:

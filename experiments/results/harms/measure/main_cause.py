@@ -1,4 +1,10 @@
-"""The cause of a harm, from those of its requests."""
+"""The cause of a harm, from those of its requests.
+
+Of 100 failed requests, say that 40 met a cluster without a leader and 10 a saturated server. Half have a cause, so the
+harm gets the commonest: no leader. With one fewer, it would get none.
+
+A *slow start* is a cause too: requests waited for servers that were still starting.
+"""
 
 from collections import Counter
 from collections.abc import Hashable, Mapping
@@ -8,11 +14,14 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.results.store.harms import Cause, OutageKind
 
-SLOW_START = 0.2  # share of the requests; a start is named sooner than other facts, because no schedule shows it
+SLOW_START = 0.2  # a slow start is named from this share of the requests, and not from half, since no schedule shows it
 
 
 def main_cause(counts: Mapping[Cause, int], requests: int) -> Cause | None:
-    """The commonest cause, if at least half of the requests have any. A slow start is always named.
+    """The commonest cause, if at least half of the requests have any; else None.
+
+    A slow start of enough requests is always named. It takes the place of no cause, and of an outage such as a missing
+    leader, which a result states anyway. Beside any other cause, it sets `has_slow_start`.
 
     Causes that differ only in their servers count as one, which names all of those servers.
 
@@ -27,7 +36,7 @@ def main_cause(counts: Mapping[Cause, int], requests: int) -> Cause | None:
     if merged and 2 * merged.total() >= requests:
         main = max(merged, key=lambda cause: merged[cause])
     slow_start = _slow_start(merged, requests)
-    if slow_start and (main is None or main.kind in get_args(OutageKind)):  # a result states its outages anyway
+    if slow_start and (main is None or main.kind in get_args(OutageKind)):
         main = slow_start
     if main is None:
         return None

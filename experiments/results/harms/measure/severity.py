@@ -9,6 +9,7 @@ GRAVE = ("check", "lost", "doubled")  # worse than any harm to requests
 STALE_WEIGHT = 0.3  # of a stale read, beside a failed request
 SLOW_WEIGHT = 0.8  # of a very slow request, beside a failed one
 AS_FAILED_MS = 2_000  # a request that waits so much longer than usual has the full SLOW_WEIGHT
+CHANCE_DEVIATIONS = 3  # by chance, two counts may differ by so many standard deviations
 
 
 def is_grave(harm: Harm) -> bool:
@@ -16,7 +17,10 @@ def is_grave(harm: Harm) -> bool:
 
 
 def severity(harm: Harm) -> float:
-    """The seconds for which the failure of all users' requests would be about as bad; 0 for a grave or unknown harm."""
+    """The seconds for which the failure of all users' requests would be about as bad; 0 for a grave or unknown harm.
+
+    If half of the requests fail for 4 s, and their users send a quarter of all requests, it is 0.5 * 4 * 0.25 = 0.5.
+    """
     if harm.share is None or harm.length_ms is None or harm.kind in GRAVE:
         return 0.0
     share = 1.0 if harm.waited else harm.share  # nobody is answered in an outage, whatever the timeout
@@ -24,6 +28,7 @@ def severity(harm: Harm) -> float:
     if harm.kind == "stale":
         weight *= STALE_WEIGHT
     elif harm.throughput_ops_s is not None and harm.usual_throughput_ops_s:
+        # Only a closed loop has a throughput. What it lost counts like slowness, unless its failures weigh more.
         lost_share = max(0.0, 1 - harm.throughput_ops_s / harm.usual_throughput_ops_s)
         failed_weight = weight if harm.kind == "failed" else 0.0
         weight = max(SLOW_WEIGHT * lost_share, failed_weight)
@@ -61,9 +66,10 @@ def _overlap_ms(span: SpanMs, other: SpanMs) -> float:
 
 
 def is_about_as_many(count: int, usual_count: int) -> bool:
-    """Whether a count exceeds the usual one by at most three standard deviations."""
-    return count - usual_count <= 3 * sqrt(count + usual_count)
+    """Whether chance explains by how much a count exceeds the usual one. It does for 100 and 70, but not 100 and 50."""
+    return count - usual_count <= CHANCE_DEVIATIONS * sqrt(count + usual_count)
 
 
 def worst_first(harms: Iterable[Harm]) -> tuple[Harm, ...]:
+    """The grave harms, then the others by their severity, and last the unknown ones."""
     return tuple(sorted(harms, key=lambda harm: (harm.is_unknown, not is_grave(harm), -severity(harm))))

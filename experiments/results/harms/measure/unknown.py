@@ -1,4 +1,8 @@
-"""Says where requests are too few to show that users were unharmed."""
+"""Says where requests are too few to show that users were unharmed.
+
+If a workload sent only two requests while a fault lasted, and both were answered, "no harm" would claim too much. It
+gets an *unknown harm* instead: a `Harm` with `is_unknown`, and without a share.
+"""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -12,21 +16,26 @@ from splitbrain.experiments.results.store.harms import DELIVERY, Harm
 LEAST_NS = 500_000_000  # a shorter outage or fault may well harm nobody
 LEAST_IN_OUTAGE = 3  # the requests that show users to be unharmed during an outage of the cluster
 LEAST_IN_FAULTS = 5  # and during the faults
-MOST_DISTURBED = 0.75  # of a run; otherwise its lower quartile shows the usual wait
+# Without usual requests, the lower quartile of the run's waits stands for the usual wait (`baseline.py`). That is wrong
+# if faults cover more than this share of the run.
+MOST_DISTURBED = 0.75
 
 
-class _Time(NamedTuple):
+class _RiskyTime(NamedTuple):
     """When a harm is to be expected."""
 
-    fault: str
+    fault: str  # the name of the step that would be blamed
     spans: Sequence[Span]
-    least_requests: int
+    least_requests: int  # so many requests in the spans show that their users were unharmed
 
 
 def unknown_harms(evidence: Evidence, baseline: Baseline, harms: Sequence[Harm]) -> Iterator[Harm]:
-    """An unknown harm for each unharmed workload that sent too little in an outage, under faults, or without."""
+    """At most one unknown harm for each workload that has no harm yet, or only stale reads.
+
+    It is for the first time that the workload can't judge: an outage of the cluster, or else the time of all faults.
+    """
     facts = evidence.facts
-    times = [time for time in _times(facts) if length_ns(time.spans) >= LEAST_NS]
+    times = [time for time in _risky_times(facts) if length_ns(time.spans) >= LEAST_NS]
     harmed_workloads: set[str] = set()
     for harm in harms:
         if harm.kind != "stale":
@@ -41,7 +50,7 @@ def unknown_harms(evidence: Evidence, baseline: Baseline, harms: Sequence[Harm])
                 break
 
 
-def _unknown_harm(facts: Facts, users: UserSet, time: _Time) -> Harm:
+def _unknown_harm(facts: Facts, users: UserSet, time: _RiskyTime) -> Harm:
     return Harm(
         kind="failed",
         users=facts.groups(users),
@@ -55,7 +64,7 @@ def _unknown_harm(facts: Facts, users: UserSet, time: _Time) -> Harm:
     )
 
 
-def _times(facts: Facts) -> Iterator[_Time]:
+def _risky_times(facts: Facts) -> Iterator[_RiskyTime]:
     """Each outage of the cluster, and then the time of all faults together, within the measured time."""
 
     def measured(spans: Sequence[Span]) -> list[Span]:
@@ -63,13 +72,13 @@ def _times(facts: Facts) -> Iterator[_Time]:
 
     for outage in facts.outages:
         spans = [Span(round(begin_ms * 1e6), round(end_ms * 1e6)) for begin_ms, end_ms in outage.spans_ms]
-        yield _Time(outage.fault, measured(spans), LEAST_IN_OUTAGE)
+        yield _RiskyTime(outage.fault, measured(spans), LEAST_IN_OUTAGE)
     if lasting := [fault for fault in facts.faults if facts.span.cut(*fault.span)]:
-        yield _Time(lasting[0].step, measured([fault.span for fault in lasting]), LEAST_IN_FAULTS)
+        yield _RiskyTime(lasting[0].step, measured([fault.span for fault in lasting]), LEAST_IN_FAULTS)
 
 
-def _leaves_to_others(facts: Facts, workload: str, time: _Time) -> bool:
-    """Whether a workload has a rate of 0 all this time, while another has not."""
+def _leaves_to_others(facts: Facts, workload: str, time: _RiskyTime) -> bool:
+    """Whether a workload has a rate of 0 all this time, while another has not, and so can show the harm."""
 
     def is_idle(name: str) -> bool:
         idle = facts.idle_spans.get(name, ())
@@ -78,10 +87,11 @@ def _leaves_to_others(facts: Facts, workload: str, time: _Time) -> bool:
     return is_idle(workload) and not all(is_idle(group.workload) for group in facts.users)
 
 
-def _is_unknown(evidence: Evidence, baseline: Baseline, users: UserSet, time: _Time) -> bool:
+def _is_unknown(evidence: Evidence, baseline: Baseline, users: UserSet, time: _RiskyTime) -> bool:
     """Whether some users sent too little in a time, or sent nothing without faults to compare it with."""
     usual = baseline.usual.requests
     if not len(usual.of(users)) and length_ns(time.spans) > MOST_DISTURBED * length_ns([evidence.facts.span]):
         return True
     sent = sum(evidence.requests.sizes[evidence.requests.of(users, span)].sum() for span in time.spans)
+    # A closed loop always has requests waiting. If it sends few, it is slow, and the search finds that.
     return bool(sent < time.least_requests) and not evidence.facts.is_closed(users)
