@@ -1,4 +1,8 @@
-"""What a run is measured against: the same design without the fault, which is its calm run or else the time before."""
+"""The *baseline* against which a run is measured: what its users get without faults.
+
+That is the design's *calm run*, which has no faults, or else the run's own time before its first fault. A *group* is
+the users who call one function of a workload from one region, and each has its own usual waits.
+"""
 
 from typing import NamedTuple
 
@@ -10,7 +14,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import percentiles
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, RequestColumns
 
-LEAST_REQUESTS = 5  # for a usual wait
+LEAST_REQUESTS = 5  # fewer answers don't show how long a group usually waits
 
 
 class UsualWaits(NamedTuple):
@@ -26,10 +30,13 @@ class Baseline(NamedTuple):
 
     usual: Evidence  # the requests before any fault or change of load
     waits: UsualWaits
-    calm: Evidence | None = None  # the whole of a calm run
+    calm: Evidence | None = None  # the whole of a calm run, with its changes of load
 
     def usual_wait_ns(self, users: Column) -> int:
-        """The median of the usual waits of some requests' users; 0 if most of them never got an answer."""
+        """The median of the usual waits of some requests' users; 0 if half of them or more never got an answer.
+
+        `users` has the group of each request, as in `RequestColumns.users`.
+        """
         waits_ns = np.sort(self.waits.median_ns[users])  # `np.median` takes ten times as long for so few
         if not len(waits_ns):
             return 0
@@ -38,6 +45,7 @@ class Baseline(NamedTuple):
 
 
 def baseline_of(evidence: Evidence, calm: Evidence | None = None) -> Baseline:
+    """The baseline of a run: from its calm run if that is given, or else from its time before the first fault."""
     before = _undisturbed(evidence)
     waits_before = _usual_waits(before.requests, evidence)
     if calm is None:
@@ -63,25 +71,27 @@ def first_answer_ns(evidence: Evidence) -> int:
 
 
 def _undisturbed(evidence: Evidence) -> Evidence:
-    """The requests between the start and the first fault. If that came soon, timely ones of the warm-up count too.
+    """The measured requests that were due after the cluster's first answer, and ended before the first fault.
 
     Those that the machine's lag has failed are left out, or the failures of a fault would seem usual.
+
+    If the first fault comes soon after the warm-up, these are few. So the timely answers of the warm-up are *borrowed*
+    if they are in the later half of the time before the fault: with a fault at 6 s, those from 3 s on.
     """
-    is_failed_by_lag = (evidence.requests.answered == 0) & evidence.requests.is_mostly_lag
-    facts, requests = (
-        evidence.facts,
-        evidence.requests.where((evidence.requests.due_ns >= first_answer_ns(evidence)) & ~is_failed_by_lag),
-    )
-    begin_ns, until_ns = facts.span.begin_ns, facts.disturbed_ns
-    if until_ns is None:
-        return Evidence(facts, requests.where(requests.due_ns >= begin_ns))
-    requests = requests.where(requests.ended_ns < until_ns)
-    is_recent_and_timely = (requests.due_ns >= until_ns // 2) & (requests.answered > requests.late)
-    # Stale reads and refusals are not counted in the warm-up, so its requests would dilute the share of those.
+    facts, requests = evidence
+    is_failed_by_lag = (requests.answered == 0) & requests.is_mostly_lag
+    requests = requests.where((requests.due_ns >= first_answer_ns(evidence)) & ~is_failed_by_lag)
+    measured_from_ns, fault_ns = facts.span.begin_ns, facts.disturbed_ns
+    if fault_ns is None:
+        return Evidence(facts, requests.where(requests.due_ns >= measured_from_ns))
+    requests = requests.where(requests.ended_ns < fault_ns)
+    is_recent_and_timely = (requests.due_ns >= fault_ns // 2) & (requests.answered > requests.late)
+    # Stale reads and refusals are not counted in the warm-up, so a group that has any borrows nothing: that would lower
+    # its share of them.
     has_wrong_answer = requests.stale + Evidence(facts, requests).refusals() > 0
     is_borrowed = is_recent_and_timely & ~np.isin(requests.users, requests.users[has_wrong_answer])
-    facts = replace(facts, span=Span(begin_ns, max(begin_ns, until_ns)), faults=())
-    return Evidence(facts, requests.where((requests.due_ns >= begin_ns) | is_borrowed))
+    facts = replace(facts, span=Span(measured_from_ns, max(measured_from_ns, fault_ns)), faults=())
+    return Evidence(facts, requests.where((requests.due_ns >= measured_from_ns) | is_borrowed))
 
 
 def _with_users_of(facts: Facts, other: Evidence) -> Evidence:
@@ -94,7 +104,11 @@ def _with_users_of(facts: Facts, other: Evidence) -> Evidence:
 
 
 def _usual_waits(usual: RequestColumns, evidence: Evidence) -> UsualWaits:
-    """For a group with too few usual answers, the lower quartile of the whole run stands for the median."""
+    """The median, the p99 and the longest wait of each group's usual answers.
+
+    A group with too few takes its answers of the whole run instead. Faults have slowed some of those, so their lower
+    quartile stands for the median. Their longest stands for the other two, so that no tail is called slow.
+    """
     waits_ns = np.full((len(UsualWaits._fields), len(evidence.facts.users)), np.inf)
     for group in range(len(evidence.facts.users)):
         answers, percents = _answers_of(usual, group), (50, 99, 100)

@@ -42,6 +42,7 @@ class _Periods(NamedTuple):
 
 
 def calm_of(evidence: Evidence) -> Calm:
+    """Measures a run without faults once, so that many others can be measured against it."""
     impact = impact_of(evidence)
     return Calm(evidence, (*impact.usual_harms, *impact.harms), impact.all_sums)
 
@@ -55,6 +56,11 @@ def impact_of(evidence: Evidence, calm: Calm | None = None) -> Impact:
     impact = _with_facts(impact, evidence, baseline, calm)
     if not evidence.requests.lag_ns.any():
         return impact
+    return _with_lag(impact, evidence, baseline)
+
+
+def _with_lag(impact: Impact, evidence: Evidence, baseline: Baseline) -> Impact:
+    """Adds when the machine kept the run's hosts waiting, and for which users that lag is most of their usual wait."""
     from splitbrain.experiments.results.harms.search import machine_lag  # lazy: only hosts on Ray lag
 
     best_waits_ms = dict(_median_waits_ms(machine_lag.without_lag(baseline.usual)))
@@ -120,7 +126,7 @@ def _with_facts(impact: Impact, evidence: Evidence, baseline: Baseline, calm: Ca
         usual_throughputs_ops_s=_throughputs_ops_s(baseline.usual) if facts.closed_loops else {},
         rows=tuple(_step_rows(facts)) if facts.faults else (),
         disturbed_from_ms=None if facts.disturbed_ns is None else facts.disturbed_ns / 1e6,
-        has_all_writes=facts.losses == (),
+        has_all_writes=facts.losses == (),  # None would mean that the run's reads can't tell
         checks_losses=facts.checks_losses or facts.losses is not None,
         keeps_last_write=facts.keeps_last_write,
         proven_remnants=facts.proven_remnants,
@@ -156,9 +162,7 @@ def _undisturbed_harms(evidence: Evidence, baseline: Baseline, is_searched: Mask
     is_fine = classify(evidence).fine == evidence.requests.sizes
     if is_fine[is_searched].all():
         return Impact()
-    from splitbrain.experiments.results.harms.periods import (
-        undisturbed_harms,  # lazy: most runs without faults have no harm
-    )
+    from splitbrain.experiments.results.harms.periods import undisturbed_harms  # lazy: most calm runs have no harm
 
     return undisturbed_harms(evidence, baseline, is_searched)
 
@@ -171,9 +175,9 @@ def _has_started_undisturbed(evidence: Evidence) -> bool:
 def _is_of_start(evidence: Evidence) -> Mask:
     """Which requests waited for the cluster's first answer, and for no fault."""
     is_early = evidence.requests.due_ns < first_answer_ns(evidence)
-    has_no_wrong_answer = (
-        evidence.requests.stale + evidence.refusals() == 0
-    )  # a slow start explains no stale read and no refusal
+    # A slow start explains no stale read and no refusal.
+    has_no_wrong_answer = evidence.requests.stale + evidence.refusals() == 0
+    # If the first answer came before any fault, a request that was still open at the fault counts as of the start.
     met_no_fault = evidence.ended_undisturbed() | _has_started_undisturbed(evidence)
     return np.asarray(is_early & has_no_wrong_answer & met_no_fault)
 
@@ -190,6 +194,7 @@ def _without_start_outages(evidence: Evidence) -> Evidence:
 
 
 def _median_waits_ms(usual: Evidence) -> Iterator[tuple[UserGroup, float]]:
+    """Each group of users that got an answer, with its median wait."""
     for index, group in enumerate(usual.facts.users):
         answers = usual.requests.where(np.flatnonzero((usual.requests.users == index) & (usual.requests.answered > 0)))
         if len(answers.sizes):
@@ -221,8 +226,10 @@ def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:
 
 
 def _loss_kind(harm: Harm) -> tuple[str, str, bool, bool]:
+    """A key that is equal for losses whose counts can be compared."""
     return harm.kind, harm.item, harm.is_unknown, harm.is_overwritten
 
 
 def _exit_kind(ended: Exit) -> tuple[str, int, bool]:
+    """A key that is equal if a server's process ended in the same way. An exit of the calm run is no news."""
     return ended.server, ended.status, ended.is_before_run

@@ -2,6 +2,8 @@
 
 Both go through the same stages: search for fragments, set aside those that the machine's lag explains, join the rest,
 and measure them. Under faults, each fragment also gets its row of the table. `impact.py` chooses the periods.
+
+A *fragment* is some users and a time in which they were harmed. `is_searched` selects the requests of the period.
 """
 
 from collections import Counter
@@ -35,6 +37,8 @@ def disturbed_harms(evidence: Evidence, baseline: Baseline, is_searched: Mask) -
     all_fragments = search(evidence, baseline, criteria.criteria_of(evidence, baseline), is_searched)
     blamed, late_times = _apart_from_lag(evidence, baseline, all_fragments)
     attributed = with_rows(evidence, blamed)
+    # Two more kinds of fragment follow from those. Neither has requests of its own: the times in which a closed loop's
+    # clients still hung, and the times without answers that span several fragments. The latter are not in `harms`.
     hung = list(lost_throughput(evidence, baseline, attributed))
     pauses = pauses_with_rows(evidence, long_pauses(evidence, [*attributed, *hung]), attributed)
     fragments = [*joined(evidence, attributed), *hung]
@@ -90,9 +94,10 @@ def undisturbed_harms(evidence: Evidence, baseline: Baseline, is_searched: Mask)
     no_requests = Evidence(period.facts, evidence.requests.where(slice(0)))
     empty_baseline = Baseline(no_requests, baseline.waits)
     all_fragments = search(period, empty_baseline, (criteria.FAILED, criteria.LATE), is_searched)
+    # A design may refuse requests or read stale values all the time. That is one harm, and not one for each burst.
     for criterion in (criteria.REFUSED, criteria.STALE):
         is_left = is_searched.copy()
-        for fragment in _steady(period, criterion, is_searched):
+        for fragment in _steady_fragments(period, criterion, is_searched):
             all_fragments.append(fragment)
             is_left[fragment.harmed] = False
         all_fragments += search(period, empty_baseline, [criterion], is_left)
@@ -114,11 +119,11 @@ def _searched_span(evidence: Evidence, is_searched: Mask) -> Span:
     return Span(int(searched_due_ns[0]), int(later_due_ns.min(initial=evidence.facts.span.end_ns)))
 
 
-def _steady(evidence: Evidence, criterion: criteria.Criterion, is_searched: Mask) -> Iterator[Fragment]:
+def _steady_fragments(evidence: Evidence, criterion: criteria.Criterion, is_searched: Mask) -> Iterator[Fragment]:
     """Fragments for what a design has at a steady rate, such as stale reads. Each covers the whole time."""
     marked = criteria.Marked._make(np.where(is_searched, counts, 0) for counts in criterion.mark(evidence))
     tallies = tallies_of(evidence, marked, slice(None))
-    no_tallies = tallies_of(evidence, marked, slice(0))
+    no_tallies = tallies_of(evidence, marked, slice(0))  # there are no usual requests to compare with
 
     def without_spared(users: UserSet) -> UserSet:
         """Drops only users who have none of the harm. Without those who have less, a cell's share would mislead."""
@@ -130,13 +135,13 @@ def _steady(evidence: Evidence, criterion: criteria.Criterion, is_searched: Mask
 
     whole = evidence.facts.span
     for users in map(without_spared, callers(evidence, marked.harmed)):
-        due = evidence.requests.of(users, whole)
-        is_harmed = marked.harmed[due] > 0
+        indexes = evidence.requests.of(users, whole)
+        is_harmed = marked.harmed[indexes] > 0
         # The unharmed requests between two harmed ones form a gap. The rate is steady if chance explains the longest.
         gap_numbers = is_harmed.cumsum()
-        requests_by_gap = np.bincount(gap_numbers, np.where(is_harmed, 0, marked.judged[due]))
-        if is_gap_by_chance(marked.tally(due), int(requests_by_gap.max(initial=0))):
-            yield Fragment(criterion, users, spans=(whole,), harmed=due[is_harmed], felt_ns=whole.begin_ns)
+        requests_by_gap = np.bincount(gap_numbers, np.where(is_harmed, 0, marked.judged[indexes]))
+        if is_gap_by_chance(marked.tally(indexes), int(requests_by_gap.max(initial=0))):
+            yield Fragment(criterion, users, spans=(whole,), harmed=indexes[is_harmed], felt_ns=whole.begin_ns)
 
 
 def _as_usual(evidence: Evidence, fragments: Sequence[Fragment], is_searched: Mask) -> Iterator[AsUsual]:
@@ -150,7 +155,7 @@ def _as_usual(evidence: Evidence, fragments: Sequence[Fragment], is_searched: Ma
         counts: Counter[tuple[str, int]] = Counter()
         for index in np.flatnonzero(left_over):
             if is_before_faults[index]:
-                fault, row = "", NO_ROW
+                fault, row = "", NO_ROW  # no step is to blame
             else:
                 due_ns = evidence.requests.due_ns[index]
                 fault, row = evidence.facts.fault_before(due_ns), evidence.facts.turns.at(due_ns).row

@@ -2,6 +2,14 @@
 
 A summary stores the harms as measured against the time before the run's faults, since a run knows no other run. Views
 measure them again against a *calm* run, which is one of the same design and seed without faults.
+
+  impact_of_new_run  for a run that has just ended. It also stores the *evidence*: what the search needs of a recording.
+  impact_in          the same for a run that has no verdicts yet. It stores nothing.
+  with_harms         for a stored run, whose harms may be missing or follow the rules of an earlier release.
+  against_calm       for several runs, of which some may be calm.
+
+The last two measure from the stored evidence, and `remembered` keeps their results for the next command. Most imports
+are inside the functions, since showing a summary must not import numpy.
 """
 
 from __future__ import annotations
@@ -45,7 +53,7 @@ class _Design(NamedTuple):
 
     experiment: str
     fabric: str
-    settings: str
+    settings: str  # as text, so that it can be a key; it is only compared
     seed: int
 
 
@@ -106,29 +114,29 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
     from splitbrain.experiments.results.store.derived import remembered  # lazy: a single run has no calm one
 
     @cache
-    def usual(calm_folder: Path) -> Calm | None:
+    def calm_in(calm_folder: Path) -> Calm | None:
         from splitbrain.experiments.results.harms.impact import calm_of
 
         evidence = stored_evidence(calm_folder)
         return calm_of(evidence) if evidence else None
 
-    def measure(folder: Path, calm_folder: Path) -> Impact | None:
+    def impact_against(folder: Path, calm_folder: Path) -> Impact | None:
         from splitbrain.experiments.results.harms.impact import impact_of
 
-        if usual(calm_folder) is None or (evidence := stored_evidence(folder)) is None:
+        if calm_in(calm_folder) is None or (evidence := stored_evidence(folder)) is None:
             return None
-        return impact_of(evidence, usual(calm_folder))
+        return impact_of(evidence, calm_in(calm_folder))
 
-    def measured(plan: Plan, summary: Summary) -> Summary:
+    def summary_against_calm(plan: Plan, summary: Summary) -> Summary:
         if _is_calm(plan) or (summary.impact and summary.impact.is_against_calm):
             return summary
         if (calm_run := calm_by_design.get(_design(plan))) is None:
             return summary
         folders = Path(summary.dir), Path(calm_run.dir)
-        impact = remembered(folders, "harms against the calm run", Impact | None, partial(measure, *folders))
+        impact = remembered(folders, "harms against the calm run", Impact | None, partial(impact_against, *folders))
         return with_checks_and_doubles(replace(summary, impact=impact), calm_run) if impact else summary
 
-    return [Run(plan, measured(plan, summary)) for plan, summary in runs]
+    return [Run(plan, summary_against_calm(plan, summary)) for plan, summary in runs]
 
 
 def _calm_by_design(runs: Iterable[Run]) -> dict[_Design, Summary]:
@@ -149,6 +157,7 @@ def _design(plan: Plan) -> _Design:
 
 
 def _is_calm(plan: Plan) -> bool:
+    """Whether a run has no faults: by its scenario, or else by having no schedule and no chosen order of messages."""
     if scenario := scenario_of(plan):
         return scenario.is_calm or scenario.is_baseline
     return not plan.chaos and plan.order is None
@@ -176,10 +185,11 @@ def _evidence_from_record(folder: Path, _changed_ns: int) -> bytes | None:
     """
     from splitbrain.experiments.results.store.derived import remembered
 
-    return remembered([folder], "evidence", bytes | None, partial(_packed_record, folder))
+    return remembered([folder], "evidence", bytes | None, partial(_packed_recording, folder))
 
 
-def _packed_record(folder: Path) -> bytes | None:
+def _packed_recording(folder: Path) -> bytes | None:
+    """Gathers the evidence from a run's whole recording, and compresses it; None if that can't be read."""
     from splitbrain.experiments.results.harms.evidence.file import packed
     from splitbrain.experiments.results.harms.evidence.gather import evidence_of
     from splitbrain.experiments.results.store.recorded import recording_of
