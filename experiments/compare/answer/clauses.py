@@ -3,6 +3,7 @@
 from math import inf
 
 from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
     DOWNTIME,
@@ -84,7 +85,7 @@ def _clause_on_values(finding: Finding, letter: str) -> str:
     text = _form(finding, letter).format(
         word=finding.word,
         versus=versus(has_lag=finding.has_lag),
-        a=finding.texts.get("a", NO_VALUE),
+        a=finding.texts.get(BASELINE, NO_VALUE),
         b=finding.texts.get(letter, NO_VALUE),
         title=finding.subject,
         users=users,

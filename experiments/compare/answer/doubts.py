@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from splitbrain.experiments.compare.answer.findings import findings_of, judged_title
 from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow, UnknownChange
 from splitbrain.experiments.compare.metrics.estimate import FEWEST
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import MEDIAN, TAIL, THROUGHPUT
 from splitbrain.experiments.compare.users.user_changes import Undecided
 from splitbrain.experiments.compare.words import judgement, listed
@@ -49,7 +50,7 @@ def has_few_requests(part: Comparison, letter: str) -> bool:
     if part.identical:
         return False
     for side in part.sides:
-        if side.letter in ("a", letter) and any(harm.kind == "failed" and harm.is_unknown for harm in side.harms):
+        if side.letter in (BASELINE, letter) and any(harm.kind == "failed" and harm.is_unknown for harm in side.harms):
             return True
     return False
 
@@ -67,7 +68,7 @@ def lacks_intervals(part: Comparison, letter: str) -> bool:
 
 def fewest_seeds(comparison: Comparison, letter: str) -> int:
     """The number of seeds of a side or of the baseline, whichever has fewer."""
-    return min(len(set(side.seeds)) for side in comparison.sides if side.letter in ("a", letter))
+    return min(len(set(side.seeds)) for side in comparison.sides if side.letter in (BASELINE, letter))
 
 
 def _doubt_on_lag(unknown: Sequence[UnknownChange]) -> str:
@@ -83,20 +84,20 @@ def _doubt_on_checks(part: Comparison, letter: str) -> str:
         if row.b is False:  # the side failed it
             result = f"{judgement(row, 'b')} on {part.title(letter)}"
         else:
-            result = f"{judgement(row, 'a')} on {part.title('a')}"
+            result = f"{judgement(row, 'a')} on {part.title(BASELINE)}"
         return f"{judged_title(row)} {result}, which {row.note}"
     return ""
 
 
 def _doubt_on_first_leaders(part: Comparison, letter: str) -> str:
     """The doubt on a side whose speed differs, and whose first leader never fell where the baseline's did."""
-    baseline_regions = part.first_leaders.get("a", ())
+    baseline_regions = part.first_leaders.get(BASELINE, ())
     side_regions = part.first_leaders.get(letter, ())
     if not baseline_regions or not side_regions or set(baseline_regions) & set(side_regions):
         return ""
     if not any(finding.measure in (MEDIAN, TAIL, THROUGHPUT) for finding in findings_of(part, letter)):
         return ""
-    regions = f"{listed(side_regions)} ({part.title('a')}: {listed(baseline_regions)})"
+    regions = f"{listed(side_regions)} ({part.title(BASELINE)}: {listed(baseline_regions)})"
     return f"the first leader fell in {regions}, which changes the latency; set `first_leader`"
 
 

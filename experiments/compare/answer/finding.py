@@ -11,6 +11,7 @@ import msgspec
 
 from splitbrain.experiments.compare.answer.minority import Minority
 from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import DOWNTIME, SERVED, Measure
 from splitbrain.experiments.compare.users.user_changes import Certainty
 
@@ -87,12 +88,12 @@ class Finding(NamedTuple):
         """The finding with the values of the few seeds that it rests on, if it does. `number` formats one value."""
         if minority is None or number(minority.a) == number(minority.b):
             return self
-        texts = {"a": number(minority.a), letter: number(minority.b)}
+        texts = {BASELINE: number(minority.a), letter: number(minority.b)}
         return self._replace(texts=texts, in_runs=minority.in_runs, minority=minority)
 
     def has_figures(self, letter: str) -> bool:
         """Whether a sentence has figures to quote that differ between the baseline and the side with this letter."""
-        return self.quote is not None or self.texts.get("a") != self.texts.get(letter)
+        return self.quote is not None or self.texts.get(BASELINE) != self.texts.get(letter)
 
     def to_json(self) -> dict[str, Any]:
         """The finding as plain values."""
@@ -104,7 +105,7 @@ class Finding(NamedTuple):
             "point": self.point,
             "when": self.when,
             "certainty": self.certainty.name.lower(),
-            "a": _finite_or_none(baseline_value),
+            BASELINE: _finite_or_none(baseline_value),
             "b": _finite_or_none(side_value),
             "minority": msgspec.to_builtins(self.minority),
         }

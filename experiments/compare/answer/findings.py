@@ -13,6 +13,7 @@ from splitbrain.experiments.compare.answer.user_findings import findings_on_user
 from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind, anomaly_of_metric, is_proven
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_FACTOR
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.new_harms import with_new_harms
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import format_value, has_lag_bound, judgement, side_texts
@@ -163,7 +164,7 @@ def judged_title(row: JudgedRow) -> str:
 
 def judged_texts(part: Comparison, row: JudgedRow) -> dict[str, str]:
     """By letter, each side's result of a check or an expectation: `passed in 8 of 8`."""
-    texts = {"a": judgement(row, "a")}
+    texts = {BASELINE: judgement(row, "a")}
     for other in part.judged:
         if other.name == row.name and other.kind == row.kind:
             texts[other.of] = judgement(other, "b")
@@ -196,13 +197,13 @@ def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]
     That is the median in few digits if possible. If the medians don't show a change, the ranges over the seeds are
     given. If rounding hides it, more digits are.
     """
-    spreads = {"a": rows[0].spread_a}
+    spreads = {BASELINE: rows[0].spread_a}
     for row in rows:
         spreads[row.of] = row.spread_b
     changed_rows = [row for row in rows if _likely_word(row) in CHANGES]
     medians_hide_change = any(is_shown_as_range(row) for row in rows)
     texts = side_texts(spreads, format_short, as_range=medians_hide_change)
-    rounding_hides_change = any(texts.get(row.of) == texts.get("a") for row in changed_rows)
+    rounding_hides_change = any(texts.get(row.of) == texts.get(BASELINE) for row in changed_rows)
     if rounding_hides_change:
         return side_texts(spreads, partial(format_value, unit=rows[0].unit), as_range=medians_hide_change)
     return texts

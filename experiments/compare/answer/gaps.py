@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from splitbrain.experiments.compare.answer.doubts import DUE_TO_LAG
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow
 from splitbrain.experiments.compare.metrics.anomalies import anomalies_in, anomaly_of_metric
-from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, Side, unmatched
+from splitbrain.experiments.compare.sides.pairing import BASELINE, ComparableSide, Matched, Side, unmatched
 from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.words import listed
@@ -151,7 +151,7 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
 
 def _letter_without(check: JudgedRow) -> str:
     """The side that lacks a check which only one of two sides has."""
-    return check.of if check.counts_a else "a"
+    return check.of if check.counts_a else BASELINE
 
 
 def missing_deliveries(baseline: Side, side: Side, pair: Matched, tables: Mapping[str, Table]) -> Iterator[str]:

@@ -27,6 +27,7 @@ from splitbrain.experiments.compare.answer.possible_losses import (
 )
 from splitbrain.experiments.compare.answer.quotes import quoted_findings
 from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, Spared
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.measure.metric_name import MetricName
@@ -156,7 +157,7 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], letter: str)
     return SideVerdict(
         of=letter,
         side=comparison.title(letter),
-        baseline=comparison.title("a"),
+        baseline=comparison.title(BASELINE),
         findings=_earned(findings),
         not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *_clauses_on_unknowns(parts, letter, voting_rows)),
         undecided=_undecided(parts, letter, undecided_rows),
@@ -221,7 +222,7 @@ def _is_identical(parts: Sequence[Comparison], letter: str) -> bool:
 
 def _clauses_on_spared_steps(parts: Sequence[Comparison], letter: str) -> Iterator[str]:
     """A clause for each of the two sides that was spared a step, with the first such step: `raft was not tested`."""
-    for spared_letter in ("a", letter):
+    for spared_letter in (BASELINE, letter):
         records = [record for part in parts for record in _spared(part, letter, spared_letter)]
         if not records:
             continue

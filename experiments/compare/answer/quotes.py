@@ -16,6 +16,7 @@ from splitbrain.experiments.compare.answer.contrasts import Contrast, Reader, re
 from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.findings import findings_of
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.words import has_numbers_of
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, under_all_steps, whole
 from splitbrain.experiments.results.harms.runs import Run
@@ -74,7 +75,7 @@ def _cell_pairs(comparison: Comparison, part: Comparison, letter: str) -> list[_
         table = sides_table.table
         if not table or part.point not in sides_table.points or letter not in sides_table.letters:
             continue
-        columns = _Columns(baseline=sides_table.letters.index("a"), side=sides_table.letters.index(letter))
+        columns = _Columns(baseline=sides_table.letters.index(BASELINE), side=sides_table.letters.index(letter))
         if comparison.survival:  # the sides ran under scenarios
             cell_pairs += _pairs_in_table_of_scenarios(table, columns, sides_table.title, part=part, letter=letter)
         else:
@@ -211,7 +212,7 @@ def _as_quote(cells: _CellPair, contrast: Contrast, letter: str) -> Quote:
     return Quote(
         clause=contrast.clause + where,
         title=contrast.title + where,
-        texts={"a": contrast.baseline_text, letter: contrast.side_text},
+        texts={BASELINE: contrast.baseline_text, letter: contrast.side_text},
         is_in_cells=is_in_baseline_cell and is_in_side_cell,
         is_of_failure=cells.is_of_failure,
     )

@@ -8,6 +8,7 @@ from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.sentences import sentence, sentences
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.sides.scenarios import cell_records
 
 
@@ -53,7 +54,7 @@ def headline(comparison: Comparison, of: str) -> str:
     def narrowed(part: Comparison) -> Comparison:
         return msgspec.structs.replace(
             part,
-            sides=tuple(side for side in part.sides if side.letter in ("a", of)),
+            sides=tuple(side for side in part.sides if side.letter in (BASELINE, of)),
             points=tuple(map(narrowed, part.points)),
         )
 

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.designs.best import favours_fewer_answers, with_best
 from splitbrain.experiments.compare.designs.columns import metric_column, runs_in
-from splitbrain.experiments.compare.designs.rows import BASELINE, DesignRow
+from splitbrain.experiments.compare.designs.rows import BASELINE_OUTCOME, DesignRow
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, DesignColumn
 from splitbrain.experiments.compare.designs.whole_runs import OUTCOME, WORST_SEED
@@ -25,7 +25,7 @@ from splitbrain.experiments.results.store.listed_plans import no_such_name
 from splitbrain.experiments.text.bad_request import BadRequest
 
 # The best outcome sorts first.
-OUTCOME_RANKS = {"better": 0, "trade": 1, BASELINE: 2, "undecided": 4, "worse": 5}
+OUTCOME_RANKS = {"better": 0, "trade": 1, BASELINE_OUTCOME: 2, "undecided": 4, "worse": 5}
 LIKE_BASELINE = 3  # the rank of any other outcome, between `baseline` and `undecided`
 ALIASES = {
     "available": ANSWERED,

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdict_in, verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.cases import Case, cases_by_letter
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.define.plan import Plan, plain_text
 from splitbrain.experiments.define.plan.scenarios import (
     design_of,
@@ -22,7 +23,7 @@ from splitbrain.experiments.define.plan.scenarios import (
 from splitbrain.experiments.define.spec.amounts import size_order
 from splitbrain.experiments.results.store import StoredRun
 
-BASELINE = "baseline"
+BASELINE_OUTCOME = "baseline"
 
 
 class DesignRow(NamedTuple):
@@ -46,7 +47,7 @@ class DesignRow(NamedTuple):
     def outcome(self) -> str:
         """How it compares with the baseline, in a word. One that was spared a failure is never called better."""
         if self.verdict is None:
-            return BASELINE
+            return BASELINE_OUTCOME
         if self.verdict.outcome == "better" and self.is_spared:
             return "undecided"
         return self.verdict.outcome
@@ -104,7 +105,7 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
             cases=cases[letter],
             verdict=verdicts.get(letter),
             not_run=[title for name, title in titles_of_all_failures.items() if name not in failures[letter]],
-            is_spared=any(name not in failures[letter] for name in failures["a"]),
+            is_spared=any(name not in failures[letter] for name in failures[BASELINE]),
             kept_runs=len(side.runs),
             filtered_out=side.filtered_out,
         )
@@ -165,7 +166,9 @@ def _verdicts_by_letter(comparison: Comparison, point: _Point) -> dict[str, Side
     """The verdict on each side of a point, except the baseline."""
     if not point.name:
         return {verdict.of: verdict for verdict in verdicts_of(comparison)}
-    return {letter: verdict_in(comparison, point.parts, letter) for letter in point.runs_by_letter if letter != "a"}
+    return {
+        letter: verdict_in(comparison, point.parts, letter) for letter in point.runs_by_letter if letter != BASELINE
+    }
 
 
 def _failure_titles(runs: Sequence[StoredRun]) -> dict[str, str]:

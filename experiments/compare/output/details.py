@@ -10,6 +10,7 @@ from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Valid
 from splitbrain.experiments.compare.output.picture import LEAST_WIDTH, LEGEND, picture
 from splitbrain.experiments.compare.output.texts import lines_of
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.text.text_table import GAP, SMALL_GAP, TextTable, natural_width
@@ -64,7 +65,7 @@ def _print_heading(out: Console, comparison: Comparison, part: Comparison, lette
 
 
 def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name: bool) -> None:
-    titles = (comparison.title("a"), comparison.title(letter))
+    titles = (comparison.title(BASELINE), comparison.title(letter))
     rows = [row for row in comparison.shown if row.of == letter]
     names = {row.name: row.name if by_name else title_of(row.name) for row in rows}
     if not rows:
@@ -82,7 +83,7 @@ def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name
 
 def _print_percentiles_and_checks(out: Console, comparison: Comparison, letter: str) -> None:
     """The percentiles and unchanged checks of one side and the baseline."""
-    titles = (comparison.title("a"), comparison.title(letter))
+    titles = (comparison.title(BASELINE), comparison.title(letter))
     points = [row for row in comparison.shift if row.of == letter]
     if points and not comparison.identical:
         out.print()

@@ -11,6 +11,7 @@ from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.quotes import quoted_findings
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 
 UNCLEAR = ("too few runs to say", "no noise estimate", "unknown", "not comparable")
 NOT_XML = re.compile(r"[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -22,7 +23,7 @@ def junit(comparison: Comparison, gate: Gate | None = None) -> bytes:
     names = {side.letter: side.name for side in comparison.sides}
     not_compared = {verdict.of: verdict.not_compared for verdict in verdicts_of(comparison)}
     for part, letter in comparison.tables:
-        title = f"{names[letter]} against {names['a']}"
+        title = f"{names[letter]} against {names[BASELINE]}"
         if part.point:
             title = f"{part.point}: {title}"
         suite = ElementTree.SubElement(root, "testsuite", name=_xml_text(title))
@@ -46,7 +47,7 @@ def junit(comparison: Comparison, gate: Gate | None = None) -> bytes:
 
 def _add_results(suite: ElementTree.Element, comparison: Comparison, part: Comparison, letter: str) -> None:
     """Add a case for each of a side's checks, expectations and metrics, and one for its users."""
-    titles = (part.title("a"), part.title(letter))
+    titles = (part.title(BASELINE), part.title(letter))
     for judged in part.judged:
         if judged.of == letter:
             _add_judged(suite, judged, titles)

@@ -11,6 +11,7 @@ from splitbrain.experiments.compare.designs.screen import design_screen
 from splitbrain.experiments.compare.designs.table import design_table, has_design_table
 from splitbrain.experiments.compare.output.tables import shown_tables
 from splitbrain.experiments.compare.output.texts import facts, lines_of
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.harms.table.markdown import MEANING as MEANING
 from splitbrain.experiments.results.harms.table.markdown import escaped, markdown_lines
@@ -99,7 +100,7 @@ def _differences(comparison: Comparison) -> Iterator[str]:
 def _metrics(part: Comparison, letter: str, *, by_name: bool) -> Iterator[str]:
     """The table of a side's metrics against the baseline, under its heading."""
     yield from ("", f"**{escaped(words.against(part, letter))}**", "")
-    yield _row("", part.title("a"), part.title(letter), *words.CHANGE_HEADS, "")
+    yield _row("", part.title(BASELINE), part.title(letter), *words.CHANGE_HEADS, "")
     yield "|---|--:|--:|--:|:-:|---|"
     for row in part.shown:
         if row.of == letter:

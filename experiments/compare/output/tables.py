@@ -18,6 +18,7 @@ from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
 from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.compare.output.usual_numbers import NumberRow, Texts, plans_of, usual_numbers
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.words import has_numbers_of
 from splitbrain.experiments.results.harms.table.harm_table import HarmRow, HarmTable, plain_row
 from splitbrain.experiments.results.overview.margins import with_margin
@@ -57,7 +58,7 @@ def number_rows(comparison: Comparison) -> HarmTable:
     They are in `more` and `beside_captions` of a table that is otherwise blank.
     """
     blank = HarmTable(designs=(), usual=HarmRow((), ()), rows=())
-    sides_table = SidesTable(title="", letters=("a", "b"), points=(), table=blank)
+    sides_table = SidesTable(title="", letters=(BASELINE, "b"), points=(), table=blank)
     table = _with_numbers(comparison, sides_table, comparison.parts, gate=None, with_named=False)
     assert table is not None  # since it was given one
     return table

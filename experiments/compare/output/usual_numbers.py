@@ -13,6 +13,7 @@ from splitbrain.experiments.compare.answer.findings import (
 )
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import ANSWERED, LARGE, LATENCIES
 from splitbrain.experiments.compare.words import change
 from splitbrain.experiments.define.plan import Plan
@@ -83,8 +84,8 @@ def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> Numbe
     texts = metric_texts(part, row)
     if not texts:
         return None
-    has_change = texts.get(row.of) != texts.get("a") and change(row)
-    for letter, spread in (("a", row.spread_a), (row.of, row.spread_b)):
+    has_change = texts.get(row.of) != texts.get(BASELINE) and change(row)
+    for letter, spread in ((BASELINE, row.spread_a), (row.of, row.spread_b)):
         notes = [_change_text(part, row)] if has_change and letter == row.of else []
         if spread and not is_shown_as_range(row) and not is_set_by_arrivals(name, comparison.runs.get(letter, ())):
             worst = _worst_seed_text(name, spread)

@@ -6,6 +6,7 @@ from typing import Literal
 
 from splitbrain.experiments.compare.comparison import MetricRow, Word
 from splitbrain.experiments.compare.metrics.medians import with_medians
+from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import FAILOVER
@@ -31,7 +32,7 @@ def cell_rows(
 
 def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_paired: bool) -> MetricRow:
     """The row of one change. Its values are left empty at first, and `with_medians` fills them in."""
-    a, b = _finite_spread(cells, cell, "a"), _finite_spread(cells, cell, letter)
+    a, b = _finite_spread(cells, cell, BASELINE), _finite_spread(cells, cell, letter)
     measure, (users,), period = cell
     metric = metric_definition(measure.metric)
     better: Literal["lower", "higher"] = "lower" if measure.level(1) > measure.level(0) else "higher"

@@ -11,7 +11,7 @@ from statistics import median
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.one_sided import differ_in_design, is_in_most
-from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.users.certainty import PROBABLE_P
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, REFUSED, SERVED, STALE, Measure
 from splitbrain.experiments.compare.users.user_changes import Certainty
@@ -54,7 +54,7 @@ def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding |
         return None
     measure = MEASURES_BY_HARM[slot][0]
     is_probable = measure is not STALE and _is_probable(harmed_shares, matched, is_baseline=not is_worse)
-    spreads = {"a": over_seeds(baseline_shares), letter: over_seeds(side_shares)}
+    spreads = {BASELINE: over_seeds(baseline_shares), letter: over_seeds(side_shares)}
     return Finding(
         word="worse" if is_worse else "better",
         certainty=Certainty.PROBABLE if is_probable else Certainty.POSSIBLE,
