@@ -183,5 +183,5 @@ def _share(count: int, total: int) -> float | None:
 
 def _only(table: Table, *, deliveries: bool) -> Table:
     """A table's deliveries, for which no client waits, or else its requests."""
-    requests = {group: rows for group, rows in table.requests.items() if (group.function == DELIVERY) == deliveries}
-    return replace(table, requests=requests, closed_loops=() if deliveries else table.closed_loops)
+    kept = {group: requests for group, requests in table.requests.items() if (group.function == DELIVERY) == deliveries}
+    return replace(table, requests=kept, closed_loops=() if deliveries else table.closed_loops)

@@ -64,12 +64,12 @@ def _delayed(table: Table, by_ns: int) -> Table:
     def later(span: Span) -> Span:
         return Span(span.begin_ns + by_ns, span.end_ns + by_ns)
 
-    requests = {
-        group: rows._replace(due_ns=rows.due_ns + by_ns, ended_ns=rows.ended_ns + by_ns)
-        for group, rows in table.requests.items()
+    by_group = {
+        group: requests._replace(due_ns=requests.due_ns + by_ns, ended_ns=requests.ended_ns + by_ns)
+        for group, requests in table.requests.items()
     }
     faults = [fault._replace(span=later(fault.span)) for fault in table.faults]
-    return replace(table, span=later(table.span), faults=faults, requests=requests)
+    return replace(table, span=later(table.span), faults=faults, requests=by_group)
 
 
 def _cut(table: Table, equal: Span) -> Table:
@@ -81,13 +81,13 @@ def _cut(table: Table, equal: Span) -> Table:
     end_ns = min(table.span.end_ns, equal.end_ns - time_to_answer_ns)
     if end_ns <= table.span.begin_ns:  # the faults diverged in the warm-up
         return table
-    requests = {}
-    for group, rows in table.requests.items():
-        is_kept = (rows.ended_ns <= equal.end_ns) | (rows.due_ns >= end_ns)
-        requests[group] = rows._replace(answered=rows.answered & is_kept, served=rows.served & is_kept)
+    by_group = {}
+    for group, requests in table.requests.items():
+        is_kept = (requests.ended_ns <= equal.end_ns) | (requests.due_ns >= end_ns)
+        by_group[group] = requests._replace(answered=requests.answered & is_kept, served=requests.served & is_kept)
     faults = [
         fault._replace(span=Span(fault.span.begin_ns, min(fault.span.end_ns, end_ns)))
         for fault in table.faults
         if fault.span.begin_ns < end_ns
     ]
-    return replace(table, span=Span(table.span.begin_ns, end_ns), faults=faults, requests=requests)
+    return replace(table, span=Span(table.span.begin_ns, end_ns), faults=faults, requests=by_group)

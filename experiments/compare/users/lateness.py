@@ -34,10 +34,12 @@ def _limits_ns(runs: Sequence[StoredRun], tables: Mapping[str, Table]) -> dict[G
         table = tables[run.origin.run]
         margins_ns = _margins_ns(run.plan)
         first_fault_ns = min((fault.span.begin_ns for fault in table.faults), default=inf)
-        for group, rows in table.requests.items():
-            is_usual = rows.answered & (rows.due_ns >= table.span.begin_ns) & (rows.ended_ns <= first_fault_ns)
+        for group, requests in table.requests.items():
+            is_usual = (
+                requests.answered & (requests.due_ns >= table.span.begin_ns) & (requests.ended_ns <= first_fault_ns)
+            )
             if is_usual.any():
-                (usual_ms,) = percentiles(rows.waits_ms[is_usual], rows.sizes[is_usual], 50)
+                (usual_ms,) = percentiles(requests.waits_ms[is_usual], requests.sizes[is_usual], 50)
                 margin_ns = margins_ns.get(group.workload, LATE_MARGIN_NS)
                 limits_ns.setdefault(group, []).append(usual_ms * 1e6 + margin_ns)
     return {group: median(run_limits_ns) for group, run_limits_ns in limits_ns.items()}
@@ -51,8 +53,8 @@ def _margins_ns(plan: Plan) -> dict[str, int]:
 
 def _limited(table: Table, limits_ns: Mapping[Group, float]) -> Table:
     """The table in which a request that took longer than its group's limit is not served."""
-    requests = {}
-    for group, rows in table.requests.items():
-        is_in_time = rows.ended_ns - rows.due_ns <= limits_ns.get(group, inf)
-        requests[group] = rows._replace(served=rows.served & is_in_time)
-    return replace(table, requests=requests)
+    by_group = {}
+    for group, requests in table.requests.items():
+        is_in_time = requests.ended_ns - requests.due_ns <= limits_ns.get(group, inf)
+        by_group[group] = requests._replace(served=requests.served & is_in_time)
+    return replace(table, requests=by_group)

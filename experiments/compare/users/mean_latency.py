@@ -32,7 +32,7 @@ def mean_ms(requests: Requests, *, without_slowest: int = 0) -> float | None:
     sizes = answers.sizes
     if without_slowest:
         answers = answers.where(answers.waits_ms.argsort()[::-1])
-        sizes = (answers.sizes.cumsum() - without_slowest).clip(0, answers.sizes)  # a row may hold several requests
+        sizes = (answers.sizes.cumsum() - without_slowest).clip(0, answers.sizes)  # an index may hold several requests
     return float(np.average(answers.waits_ms, weights=sizes)) if sizes.any() else None
 
 
