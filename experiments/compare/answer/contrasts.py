@@ -1,7 +1,7 @@
 """Reads one kind of figure from two cells of the table of harms, and puts the difference into words.
 
 A cell's content is a `DesignCell`: the harms of one side in one row. It shows a phrase (`TopicHarms`) on each topic,
-such as failed requests or an outage. A reader is a function for one kind of figure. It takes the results of the
+such as failed requests or an outage. A reader is a function for one kind of figure. It takes the cells of the
 baseline and of a side, and returns their `Contrast`, or None if that figure is missing or would mislead.
 
 Every cell belongs to the row of a fault, except the *usual* one, which is for the time without faults. A *slot* is a
@@ -275,7 +275,7 @@ def _usual_latencies(finding: Finding, baseline: DesignCell, side: DesignCell) -
 
 
 def _levels_moved(baseline_ms: float, side_ms: float) -> float:
-    """The change of a median latency on the scale of `measures.py`; positive if the side is slower."""
+    """The change of a median latency on the scale of `users/measures.py`; positive if the side is slower."""
     return measures.MEDIAN.level(side_ms) - measures.MEDIAN.level(baseline_ms)
 
 

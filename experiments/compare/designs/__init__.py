@@ -13,7 +13,8 @@ Terms
 
 Files
     of_group.py       compares the designs of one group
-    table.py          the table as data (values.py: its values and columns; notes.py: the lines below it)
+    table.py          the table as data (values.py: its values and columns)
+    notes.py          the lines below it (setting_notes.py: those that complete the names of designs)
     rows.py           a row for each design (cases.py: its runs under each failure)
     columns.py        the columns for programs (case_values.py: the value of a case; worst_case.py: of the worst)
     shown_columns.py  the columns that people see (time_served.py: one for closed loops)
