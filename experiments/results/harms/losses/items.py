@@ -81,9 +81,9 @@ def _of_registers_and_sets(judged: JudgedRun) -> Iterator["Missing"]:
 def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
     """The missing puts of `siblings`. In a store that keeps the last write, one may only have been overwritten."""
     plan, recording, metrics, has_check_found_loss = judged
-    if "siblings" not in recording.models.values() or not any(
-        store.lost for _, store in judged_stores(Sample(recording, ()))
-    ):
+    if "siblings" not in recording.models.values():
+        return
+    if not any(store.lost for _, store in judged_stores(Sample(recording, ()))):
         return
     from splitbrain.experiments.measure.checkers.final_state.missed_replicas import servers_without_overlap
     from splitbrain.experiments.results.harms.losses.last_write_wins import WriteOrder

@@ -56,11 +56,12 @@ def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
     """Completes an impact whose `machine_late` has the times of the fragments that are due to lag."""
     times = sorted((*impact.machine_late, *_late_seconds(evidence)), key=lambda time: time.span_ms)
     facts = evidence.facts
+    # Release 49eeb5e kept no factors in the facts.
+    factors = facts.lag_factors or lag_factors(evidence, WITH_FACTORS, {})  # release 49eeb5e kept none in the facts
     return replace(
         impact,
         machine_late=tuple(times),
-        # Release 49eeb5e kept no factors in the facts.
-        lag_factors=facts.lag_factors or lag_factors(evidence, WITH_FACTORS, {}),
+        lag_factors=factors,
         lag_margin_ms=facts.lag_margin_ms,
         lag_nears_timeout=facts.lag_nears_timeout,
     )
