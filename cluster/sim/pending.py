@@ -74,15 +74,8 @@ def pending_of(loop: SimLoop) -> list[Pending]:
                 waiting.append(entry)
             else:
                 timed.append((entry.time_ns, True, entry))
-    if loop.machine is not None:
-        for _, source, target, message in loop.machine.unsent():
-            waiting.append(_message(loop, None, target, source, message))
-    if loop.tcp is not None:
-        for source, target, message in loop.tcp.held():
-            waiting.append(_message(loop, None, target, source, message))
+    waiting += _held_messages(loop)
     if loop.order is not None:
-        for sent in loop.order.pending():
-            waiting.append(_message(loop, None, sent.delivery.node, sent.delivery.sender, sent.message))
         held = (
             Pending(kind="timer", time_ns=None, node=loop.setup.topology.name(node_id), name=name)
             for node_id, node in sorted(loop.nodes.items())
@@ -90,6 +83,19 @@ def pending_of(loop: SimLoop) -> list[Pending]:
         )
         waiting += [timer for timer in held if (timer.node, timer.name) not in timers]
     return [entry for *_, entry in sorted(timed, key=lambda item: item[:2])] + waiting
+
+
+def _held_messages(loop: SimLoop) -> Iterator[Pending]:
+    """The messages that a machine, TCP or an order holds back for an unknown time."""
+    if loop.machine is not None:
+        for _, source, target, message in loop.machine.unsent():
+            yield _message(loop, None, target, source, message)
+    if loop.tcp is not None:
+        for source, target, message in loop.tcp.held():
+            yield _message(loop, None, target, source, message)
+    if loop.order is not None:
+        for sent in loop.order.pending():
+            yield _message(loop, None, sent.delivery.node, sent.delivery.sender, sent.message)
 
 
 def described(loop: SimLoop, due: Due) -> Pending | None:

@@ -240,6 +240,28 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
     """A snapshot of a node's state, timers, messages and disk."""
     name, own_name = names_in(loop.setup), loop.setup.topology.name(node_id)
     last = [text(line, name) for line in loop.reel.last[node_id]]
+    in_flight = _in_flight_to(loop, node_id)
+    node = loop.nodes.get(node_id)
+    if node is None:
+        disk = on_disk(loop.disk_left(node_id), unsynced=0)
+        return NodeSnapshot(node=own_name, up=False, coming=in_flight, disk=disk, last=last)
+    return NodeSnapshot(
+        node=own_name,
+        up=True,
+        paused=node.paused,
+        incarnation=node.incarnation,
+        state=_state_of(node.actor),
+        timers=node.deadlines(),
+        waiting=[_message_text(what, name) for _, _, what in node.mailbox],
+        coming=in_flight,
+        disk=on_disk(node.disk.load(), unsynced=node.disk.asked - node.disk.durable),
+        last=last,
+    )
+
+
+def _in_flight_to(loop: Rerun, node_id: NodeId) -> list[str]:
+    """A line for each message that is on its way to a node."""
+    name = names_in(loop.setup)
     coming = sorted(due for due in loop.heap if due[2] == DELIVER and due[3] == node_id)
     in_flight = [
         f"{due_ns / 1e6:.3f} ms from {named(sender, NodeId, name)}: {_message_text(message, name)}"
@@ -258,22 +280,7 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
             for sent in loop.order.pending()
             if sent.delivery.node == node_id
         ]
-    node = loop.nodes.get(node_id)
-    if node is None:
-        disk = on_disk(loop.disk_left(node_id), unsynced=0)
-        return NodeSnapshot(node=own_name, up=False, coming=in_flight, disk=disk, last=last)
-    return NodeSnapshot(
-        node=own_name,
-        up=True,
-        paused=node.paused,
-        incarnation=node.incarnation,
-        state=_state_of(node.actor),
-        timers=node.deadlines(),
-        waiting=[_message_text(what, name) for _, _, what in node.mailbox],
-        coming=in_flight,
-        disk=on_disk(node.disk.load(), unsynced=node.disk.asked - node.disk.durable),
-        last=last,
-    )
+    return in_flight
 
 
 def _message_text(message: Any, name: Names) -> str:

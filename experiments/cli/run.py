@@ -113,12 +113,7 @@ def run(
     """
     request = request_with_kept_code(file, store, Changes(**changes))
     if twice:
-        for plan in request.plans:
-            require(plan, "repeat", "--twice", "leave it out")
-    if twice and any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in request.plans):
-        raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
-    if twice and (reason := next(filter(None, map(why_not_repeatable, request.plans)), None)):
-        raise BadRequest(f"--twice compares runs bit for bit, but {reason}; leave it out")
+        _require_repeatable(request.plans)
     _require_real_time(request.plans, metrics_port, remote_write)
     interrupt_on_signals()
     if not quiet:
@@ -166,6 +161,16 @@ def _with_progress(analyse: Callable[[], Answer], runs: int) -> Answer:
             result.view(out)
 
     return result._replace(view=view)
+
+
+def _require_repeatable(plans: Sequence[Plan]) -> None:
+    """Raise BadRequest unless `--twice` can compare the runs of these plans."""
+    for plan in plans:
+        require(plan, "repeat", "--twice", "leave it out")
+    if any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in plans):
+        raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
+    if reason := next(filter(None, map(why_not_repeatable, plans)), None):
+        raise BadRequest(f"--twice compares runs bit for bit, but {reason}; leave it out")
 
 
 def _require_real_time(plans: Sequence[Plan], metrics_port: int | None, remote_write: str | None) -> None:

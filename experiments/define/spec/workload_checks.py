@@ -1,7 +1,7 @@
 """Checks that each workload calls only functions that its service offers."""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from splitbrain.actors.client import client_of
@@ -90,7 +90,6 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
             able = ", ".join(name for name, kind in SYSTEMS.items() if issubclass(client_of(kind), ContextClient))
             yield workload.path, f"{workload.name} is for stores that give contexts: {able}"
             return
-    is_service = issubclass(system.kind, Service)
     offered = functions_of(system) or ()
     called = [function for function, share in mix_of(workload).items() if share] or workload.kind.functions
     if (not offered or system.name in KEY_VALUE_STORES) and "txn" in called and not is_real(system):
@@ -102,8 +101,15 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
     if system.name in SET_STORES and "add" in called and workload.kind.model != "linearizable-set":
         remedy = "use the workload set, or one whose model is linearizable-set"
         yield workload.path, f"{system.name} has `add` only for sets; {remedy}"
-    if not offered:
-        return
+    if offered:
+        yield from _not_offered(service, system, workload, called=called, offered=offered)
+
+
+def _not_offered(
+    service: str, system: ChosenSystem, workload: NamedWorkload, *, called: Sequence[str], offered: Sequence[str]
+) -> Iterator[Finding]:
+    """An error for each function that a workload calls and its system lacks."""
+    is_service = issubclass(system.kind, Service)
     for function in called:
         is_misspelt = workload.kind.functions and function not in workload.kind.functions  # see `check_workloads`
         if function not in offered and not is_misspelt:

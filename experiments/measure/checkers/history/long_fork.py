@@ -38,13 +38,7 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
         clock_bound_ns: how far each clock may be off.
     """
     refuse_unknown(history, [(name,) for name in FUNCTIONS], "long-fork")
-    writes: dict[Any, list[tuple[int, Any]]] = defaultdict(list)  # key -> when each write began, and its value
-    for operation in sorted(history, key=attrgetter("invoke_ns")):
-        if operation.outcome == "fail":
-            continue
-        for kind, key, value in steps_of(operation):
-            if kind in WRITES:
-                writes[key].append((operation.invoke_ns - 2 * clock_bound_ns, value))
+    writes = _writes_by_key(history, clock_bound_ns)
     groups: dict[frozenset[Any], list[_Read]] = defaultdict(list)
     twice: dict[Any, None] = {}
     for index, operation in enumerate(history):
@@ -68,6 +62,18 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     return verdict_of(
         {"long-fork": forks}, history=history, checked=checked, method=method, unknown=unknown, keys=len(writes)
     )
+
+
+def _writes_by_key(history: Sequence[Operation], clock_bound_ns: int) -> dict[Any, list[tuple[int, Any]]]:
+    """The writes that may have taken effect, in order: the earliest time in ns at which each began, and its value."""
+    writes: dict[Any, list[tuple[int, Any]]] = defaultdict(list)
+    for operation in sorted(history, key=attrgetter("invoke_ns")):
+        if operation.outcome == "fail":
+            continue
+        for kind, key, value in steps_of(operation):
+            if kind in WRITES:
+                writes[key].append((operation.invoke_ns - 2 * clock_bound_ns, value))
+    return writes
 
 
 def _of_others(operation: Operation) -> dict[Any, Any]:
