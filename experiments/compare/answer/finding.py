@@ -41,9 +41,7 @@ class Finding(NamedTuple):
     anomaly: AnomalyKind | None = None  # what the metric counts, if that should never happen
     users: str = ""  # `reads from eu-west-1`; empty for all
     when: str = ""  # `during crash (5 to 10 s)`; empty for the whole run
-    size: float = (
-        0.0  # the levels that the measure moved (see `users/measures.py`), times the share of requests concerned
-    )
+    size: float = 0.0  # the levels that the measure moved (`users/measures.py`), times the share of requests concerned
     has_others: bool = False  # whether the measure moved the same way for further users
     quote: Quote | None = None  # if a row of the table of harms shows the change
     is_calm: bool = False  # whether its runs have no faults
@@ -107,7 +105,7 @@ class Finding(NamedTuple):
             "point": self.point,
             "when": self.when,
             "certainty": self.certainty.name.lower(),
-            BASELINE: _finite_or_none(baseline_value),
+            "a": _finite_or_none(baseline_value),
             "b": _finite_or_none(side_value),
             "minority": msgspec.to_builtins(self.minority),
         }

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Sequence
 from math import exp, log
 
 from splitbrain.experiments.compare.comparison import ShiftRow
-from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.words import format_value, missing_text, relative
 
 COLUMNS = 36  # width of the scale in characters
@@ -15,7 +14,7 @@ LEAST_SPAN = log(1.05)  # the scale's least extent to either side, so that 1% of
 WIDEST_SPAN = log(100)  # its greatest extent; a larger change is drawn at the edge
 
 
-def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = BASELINE, width: int = 80) -> Iterator[str]:
+def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a", width: int = 80) -> Iterator[str]:
     """The lines of the picture, under the titles of the two sides; none without rows. The scale needs 80 columns.
 
     Args:

@@ -35,9 +35,8 @@ def _limits_ns(runs: Sequence[StoredRun], tables: Mapping[str, Table]) -> dict[G
         margins_ns = _margins_ns(run.plan)
         first_fault_ns = min((fault.span.begin_ns for fault in table.faults), default=inf)
         for group, requests in table.requests.items():
-            is_usual = (
-                requests.answered & (requests.due_ns >= table.span.begin_ns) & (requests.ended_ns <= first_fault_ns)
-            )
+            is_before_faults = (requests.due_ns >= table.span.begin_ns) & (requests.ended_ns <= first_fault_ns)
+            is_usual = requests.answered & is_before_faults
             if is_usual.any():
                 (usual_ms,) = percentiles(requests.waits_ms[is_usual], requests.sizes[is_usual], 50)
                 margin_ns = margins_ns.get(group.workload, LATE_MARGIN_NS)
