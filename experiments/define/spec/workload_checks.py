@@ -1,7 +1,7 @@
 """Checks that each workload calls only functions that its service offers."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 from splitbrain.actors.client import client_of
@@ -106,7 +106,7 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
 
 
 def _not_offered(
-    service: str, system: ChosenSystem, workload: NamedWorkload, *, called: Sequence[str], offered: Sequence[str]
+    service: str, system: ChosenSystem, workload: NamedWorkload, *, called: Sequence[str], offered: Collection[str]
 ) -> Iterator[Finding]:
     """An error for each function that a workload calls and its system lacks."""
     is_service = issubclass(system.kind, Service)

@@ -118,7 +118,7 @@ def test_the_calm_run_over_tcp_measures_its_row_and_is_no_cell(tmp_path):
     group = splitbrain.run(file, store=tmp_path)
     assert [cell["scenario"] for cell in group.scenarios()] == ["no-fault", "packet-loss"]
     calm, loss, baseline = (Run(run.stored.plan, run.stored.summary) for run in group.runs)
-    loss = loss[0], open_run(group.runs[1].stored.path).summary
+    loss = Run(loss.plan, open_run(group.runs[1].stored.path).summary)
     assert [against_calm([loss, one])[0][1].impact.is_against_calm for one in (calm, baseline)] == [False, True]
     said = command("compare", "@last-group~1", "@last-group", "--fail-on", "worse", "--store", tmp_path)
     assert "over-tcp" not in said.out + said.err
