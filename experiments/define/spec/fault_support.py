@@ -26,7 +26,7 @@ from splitbrain.experiments.define.spec.parts import (
 )
 from splitbrain.experiments.define.spec.problem import Finding, Path
 from splitbrain.experiments.define.spec.real_checks import is_real
-from splitbrain.experiments.define.spec.schedule import BLOCKS, step_model
+from splitbrain.experiments.define.spec.schedule import children_of, step_model
 
 
 class FaultSupport(NamedTuple):
@@ -71,10 +71,8 @@ class FaultSupport(NamedTuple):
                 yield (*path, "during"), f"it delays a sync, but {message}"
             elif step.during not in (None, "sync") and self._hits_only_clients(fault_of_step(step)):
                 yield (*path, "during"), "only servers can be stopped at a system call, and `nodes` has only clients"
-        for block in BLOCKS:
-            children = getattr(step, block)
-            for index, child in enumerate(children if isinstance(children, list) else ()):
-                yield from self.refusals((*path, block, index), child)
+        for child_path, child in children_of(path, step):
+            yield from self.refusals(child_path, child)
 
     def _hits_only_clients(self, fault: Fault) -> bool:
         return all(clients_named(word, self.topology) for key, word in targets_in(fault) if key == "nodes")

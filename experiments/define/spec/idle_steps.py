@@ -58,7 +58,9 @@ def idle_steps(file: ExperimentFile) -> Iterator[Named]:
     for path, step in every_step(schedule):
         if step.probability == 0:
             yield Warn.IDLE_STEP.at((*path, "probability"), "the step never happens; write a share above 0%")
-        for name in () if step.allow_empty else chosen(step, FAULTS):
+        if step.allow_empty:
+            continue
+        for name in chosen(step, FAULTS):
             fault = fault_of_step(step)
             if not is_hunted:
                 yield from Warn.STEP_TIMES.of(_of_length(path, step, name, topology))

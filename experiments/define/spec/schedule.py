@@ -3,7 +3,7 @@
 A step names exactly one fault, or a block of steps, or a wait. Steps nest, so the model is recursive.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import Annotated, Any
 
@@ -16,6 +16,7 @@ from splitbrain.experiments.define.spec.fields import UNIT_TYPES, Duration, keys
 from splitbrain.experiments.define.spec.file_model import FileModel, Part, create_model, fields_of, key, kind_of
 from splitbrain.experiments.define.spec.kinds import Kind, Limits, ListOf, Maybe, OneOf, Prepared, Text, Words
 from splitbrain.experiments.define.spec.messages import shown
+from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.short_forms import NESTING
 
 MAX_STEPS = 10_000
@@ -37,6 +38,13 @@ class TimeRange(int):
     """A range such as 1s..3s. As a number it is its upper end in ns, which is what limits apply to."""
 
     least_ns: int
+
+
+def children_of(path: Path, step: Any) -> Iterator[tuple[Path, Any]]:
+    """The steps directly inside a block, with their paths; none for any other step."""
+    for block in NESTING:
+        for index, child in enumerate(getattr(step, block) or ()):
+            yield (*path, block, index), child
 
 
 def earliest_ns(time_ns: int) -> int:

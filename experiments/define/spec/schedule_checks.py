@@ -43,7 +43,7 @@ from splitbrain.experiments.define.spec.parts import (
     topology_with_clients,
 )
 from splitbrain.experiments.define.spec.problem import Finding, Path
-from splitbrain.experiments.define.spec.schedule import BLOCKS, JITTER, earliest_ns, jitter_of, step_model
+from splitbrain.experiments.define.spec.schedule import BLOCKS, JITTER, children_of, earliest_ns, jitter_of, step_model
 from splitbrain.experiments.define.spec.systems import short_name
 from splitbrain.experiments.text.near_words import did_you_mean
 
@@ -268,7 +268,9 @@ def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topolog
             if key == "until" and isinstance(step.until, int) and (step.every or step.random):
                 remedy = "to stop the repetitions, write `end` in place of `until`"
             yield (*path, key.rstrip("_")), f"a {kind} ends with what is in it; {remedy}"
-    for index, child in enumerate(getattr(step, kind) if kind != "wait" else ()):
+    if kind == "wait":
+        return
+    for index, child in enumerate(getattr(step, kind)):
         here = (*path, kind, index)
         for name in (*STARTS, *NEEDS):
             if _given(child, name):
@@ -288,10 +290,8 @@ def _unsupported(path: Path, step: Any, systems: tuple[ChosenSystem, ...]) -> It
             yield (*path, name), f"{short_name(systems[0].name)} {reasons[0]}{hint}"
         if not step.allow_empty:
             yield from _leader_targets((*path, name), fault, systems)
-    for kind in BLOCKS:
-        children = getattr(step, kind)
-        for index, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _unsupported((*path, kind, index), child, systems)
+    for child_path, child in children_of(path, step):
+        yield from _unsupported(child_path, child, systems)
 
 
 def _misdirected(path: Path, step: Any, systems: Mapping[str, ChosenSystem], topology: Topology) -> Iterator[Finding]:
@@ -299,7 +299,9 @@ def _misdirected(path: Path, step: Any, systems: Mapping[str, ChosenSystem], top
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
         is_supported = any(fault.lacks(system.kind) is None for system in systems.values())
-        for field, word in targets_in(fault) if fault.asks and is_supported else ():
+        if not (fault.asks and is_supported):
+            continue
+        for field, word in targets_in(fault):
             service = service_named(word, topology)
             reason = fault.lacks(systems[service].kind) if service is not None else None
             if reason is not None:
@@ -309,10 +311,8 @@ def _misdirected(path: Path, step: Any, systems: Mapping[str, ChosenSystem], top
                 if any(topology.service_of(server) not in able for server in may_select(word, topology)):
                     problem = f"{word!r} may select a server that can't run a repair; write '{word} of {able[0]}'"
                     yield (*path, name, file_key(field)), problem
-    for kind in BLOCKS:
-        children = getattr(step, kind)
-        for index, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _misdirected((*path, kind, index), child, systems, topology)
+    for child_path, child in children_of(path, step):
+        yield from _misdirected(child_path, child, systems, topology)
 
 
 def _sender_without_event(path: Path, step: Any) -> Iterator[Finding]:
@@ -321,10 +321,8 @@ def _sender_without_event(path: Path, step: Any) -> Iterator[Finding]:
         fault = settings_of(FAULTS[name], model_of(step, name))
         for field in dict.fromkeys(field for field, word in targets_in(fault) if word.removeprefix("not ") == TELLER):
             yield (*path, name, file_key(field)), "no event is awaited here: teller goes with when"
-    for kind in BLOCKS:
-        children = getattr(step, kind)
-        for index, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _sender_without_event((*path, kind, index), child)
+    for child_path, child in children_of(path, step):
+        yield from _sender_without_event(child_path, child)
 
 
 def _leader_targets(path: Path, fault: Fault, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:

@@ -54,10 +54,11 @@ def fault_meant(word: str) -> str | None:
     """The fault that a name means, if there is just one. An unknown word may reverse it: stop_partition."""
     parts = set(parts_of(word))
     found = same_or_mistyped(word, FAULTS)
-    for fault in [] if found else _described(parts):
-        own = [each for name, *groups in _BY_WORDS if name == fault for each in groups]
-        if parts <= set(parts_of(" ".join((fault, _PLAIN, *_ROLES, *own)))):
-            found.append(fault)
+    if not found:
+        for fault in _described(parts):
+            own = [each for name, *groups in _BY_WORDS if name == fault for each in groups]
+            if parts <= set(parts_of(" ".join((fault, _PLAIN, *_ROLES, *own)))):
+                found.append(fault)
     return found[0] if len(found) == 1 and HEALING.isdisjoint(parts) else None
 
 

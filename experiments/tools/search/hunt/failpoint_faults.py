@@ -45,14 +45,16 @@ class FailpointDraws:
             last = list(self._last_restart(moment.node))
             self._end_ns -= self._times.unit_ns
         aimed, used = list(self._at(first.failpoint, moment, first.tries + first.extra_tries)), []
-        for extra in extras if aimed else ():
+        if not aimed:
+            return [], []
+        for extra in extras:
             calm_ns = self._times.unit_ns * self._rng.uniform(*((1.5, 3) if len(self._servers) > 1 else (0.3, 0.6)))
             later = Moment(max(one.end_ns for one in aimed) + int(calm_ns), self._rng.choice(extra.moments).node)
             if later.time_ns + self._times.unit_ns // 2 > self._end_ns:
                 break
             aimed += self._extra(extra, later)
             used.append(extra)
-        return [one.step for one in aimed and aimed + last], used
+        return [one.step for one in aimed + last], used
 
     def _last_restart(self, node: str) -> Iterator[AimedStep]:
         """Damage may only show once servers read their files again, as with records behind a half-written one."""
