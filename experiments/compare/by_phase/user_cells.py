@@ -1,8 +1,19 @@
 """The cells of some groups of users in one metric and phase: each side's value, and whether it is better or worse.
 
-Values are compared as *levels*: one level is a factor of two, or for shares a step on the angular scale,
-asin(sqrt(share)). A cell's *mark* is `better` or `worse`. It comes from a test of the row's own users, or else from one
-of a larger group, such as all regions, if the row's value *follows* that change: it moved the same way, and far enough.
+A *row* is some groups of users, and has a *cell* for each side. A *change* is the result of testing one group's metric
+on one side against the baseline. Values are compared as *levels*: one level is a factor of two, or for shares a step on
+the angular scale, asin(sqrt(share)). A cell is *marked* `better` or `worse` by such a change if its value *follows* it:
+the value moved the same way, and at least half as many levels.
+
+With the regions eu and us, and the functions read and write:
+
+    the row's groups      its value is that of      its own changes are of    larger groups
+    eu reads              eu reads                  eu reads                  all reads, eu, all users
+    eu reads, eu writes   eu, which they make up    eu, eu reads, eu writes   all reads, all writes, eu, all users
+    eu reads, us writes   the two, combined         eu reads, us writes       all reads, all writes, eu, us, all users
+
+If none of its own changes marks a cell, that of a larger group can. So if all reads got worse, from 10 to 40 ms, then
+eu reads are marked at 10 to 25 ms, but not at 10 to 15 ms.
 """
 
 from collections.abc import Mapping, Sequence
@@ -21,11 +32,11 @@ Groups: TypeAlias = tuple[PhaseUsers, ...]
 Spreads: TypeAlias = dict[PhaseUsers, Mapping[str, OverSeeds]]
 """By group and the letter of a side, the value over the seeds."""
 Changes: TypeAlias = Mapping[tuple[str, str], MetricRow]
-"""The tests, by the full name of the metric and the letter of the side."""
+"""The changes, by the full name of the metric and the letter of the side."""
 
 TOLERANCE = 0.5  # the most levels between values that are alike
 NOISY_TOLERANCE = 1.0  # the same for shares whose ranges over the seeds overlap
-LEAST_FOLLOWED = 0.5  # the share of a tested change, in levels, by which a value must move to follow it
+LEAST_FOLLOWED = 0.5  # the share of a change, in levels, by which a value must move to follow it
 RADIANS_PER_LEVEL = 0.3  # half a level is from 100% to 98%, or from 50% to 65%
 
 
@@ -33,15 +44,14 @@ class PhaseCell(NamedTuple):
     """A side's value. For several regions it is the median of their medians, and its range spans all of them."""
 
     spread: OverSeeds | None
-    change: MetricRow | None = None  # the test by which the cell is better or worse than the baseline's
+    change: MetricRow | None = None  # the change that marks the cell; None if it has no mark
 
     @property
     def mark(self) -> str:
         """One of "better", "worse" and ""."""
         if self.change is None:
             return ""
-        word = self.change.looks or self.change.word
-        return word if word in ("better", "worse") else ""
+        return _mark_of(self.change)
 
     @property
     def is_probable(self) -> bool:
@@ -71,42 +81,52 @@ class PhaseCells:
         return self._cache[groups]
 
     def _new_cells(self, groups: Groups) -> tuple[PhaseCell, ...]:
-        """The cells of a row. Its value is the metric of exactly its users, or else is combined from its groups'.
-
-        A row with the reads and the writes of a region, if those are all its functions, shows that region's metric.
-        """
-        larger_groups = [larger for group in groups for larger in sorted(group.larger_groups, key=str)]
-        same_users = [larger for larger in dict.fromkeys(larger_groups) if self._members_of(larger) == set(groups)]
-        measured = [larger for larger in same_users if larger in self._spreads]
-        sources = measured[:1] or groups
+        sources = self._source_groups(groups)
         spreads = []
         for letter in self._letters:
             spreads.append(_combined([self._spreads[group].get(letter) for group in sources]))
-
         cells = []
         for letter, spread in zip(self._letters, spreads, strict=True):
-            own_tests = self._tests_of((*same_users, *groups), letter)
-            change = self._marking_test(own_tests, spreads[0], spread)
-            # A latency is merely `changed` if it looks faster because less was answered. No wider test overrules that.
-            is_merely_changed = any("changed" in (test.looks, test.word) for test in own_tests)
-            if change is None and not is_merely_changed:
-                change = self._marking_test(self._tests_of(larger_groups, letter), spreads[0], spread)
-            cells.append(PhaseCell(spread, change))
+            cells.append(PhaseCell(spread, self._change_of_cell(groups, letter, baseline=spreads[0], spread=spread)))
         return tuple(cells)
+
+    def _source_groups(self, groups: Groups) -> Groups:
+        """The groups that give a row its value: one that it makes up, if that was measured; else its own."""
+        for whole in self._groups_made_up_by(groups):
+            if whole in self._spreads:
+                return (whole,)
+        return groups
+
+    def _change_of_cell(
+        self, groups: Groups, letter: str, *, baseline: OverSeeds | None, spread: OverSeeds | None
+    ) -> MetricRow | None:
+        """The change that marks a row's cell on one side: one of its own, or else one of a larger group."""
+        own_changes = self._changes_of((*self._groups_made_up_by(groups), *groups), letter)
+        if marking := self._first_marking(own_changes, baseline, spread):
+            return marking
+        # A latency is merely `changed` if it looks faster because less was answered. No larger group overrules that.
+        if any("changed" in (change.looks, change.word) for change in own_changes):
+            return None
+        return self._first_marking(self._changes_of(_larger_groups(groups), letter), baseline, spread)
+
+    def _groups_made_up_by(self, groups: Groups) -> list[PhaseUsers]:
+        """The larger groups that have exactly the users of a row: eu, for eu reads and eu writes."""
+        return [larger for larger in _larger_groups(groups) if self._members_of(larger) == set(groups)]
 
     def _members_of(self, larger: PhaseUsers) -> set[PhaseUsers]:
         return {group for group in self.smallest_groups if larger in group.larger_groups}
 
-    def _tests_of(self, groups: Sequence[PhaseUsers], letter: str) -> list[MetricRow]:
+    def _changes_of(self, groups: Sequence[PhaseUsers], letter: str) -> list[MetricRow]:
         keys = [(group.metric(self._metric), letter) for group in groups]
         return [self._changes[key] for key in keys if key in self._changes]
 
-    def _marking_test(
-        self, tests: Sequence[MetricRow], baseline: OverSeeds | None, spread: OverSeeds | None
+    def _first_marking(
+        self, changes: Sequence[MetricRow], baseline: OverSeeds | None, spread: OverSeeds | None
     ) -> MetricRow | None:
-        """The first test that found a gain or a loss which the value follows. A confirmed one goes first."""
-        marking = [test for test in tests if PhaseCell(spread, test).mark and self._follows(test, baseline, spread)]
-        return min(marking, key=lambda test: bool(test.looks), default=None)
+        """The first change for better or worse that the value follows. A confirmed one goes first."""
+        marking = [change for change in changes if _mark_of(change) and self._follows(change, baseline, spread)]
+        confirmed = [change for change in marking if not change.looks]
+        return next(iter(confirmed or marking), None)
 
     def _follows(self, change: MetricRow, baseline: OverSeeds | None, spread: OverSeeds | None) -> bool:
         """Whether a value moved from the baseline's in the direction of a change, and at least half as far."""
@@ -117,7 +137,10 @@ class PhaseCells:
         return changed != 0 and moved / changed >= LEAST_FOLLOWED
 
     def are_alike(self, first: Groups, second: Groups) -> bool:
-        """Whether two rows have close values on each side, and a mark that only one has would suit both."""
+        """Whether two rows have close values on each side, and a mark that only one has would suit both.
+
+        `user_rows.py` joins such rows into one, so the more rows are alike, the shorter the table is.
+        """
         for first_cell, second_cell in zip(self.of(first), self.of(second), strict=True):
             if not self._are_close(first_cell.spread, second_cell.spread):
                 return False
@@ -147,6 +170,20 @@ class PhaseCells:
         if self._is_share:
             return asin(sqrt(min(1.0, max(0.0, value)))) / RADIANS_PER_LEVEL
         return log2(max(value, FLOORS.get(self._metric, LEAST_LATENCY_MS)))
+
+
+def _mark_of(change: MetricRow) -> str:
+    """One of "better", "worse" and "". `looks` stands in for `word` where too few seeds leave a change unconfirmed."""
+    word = change.looks or change.word
+    return word if word in ("better", "worse") else ""
+
+
+def _larger_groups(groups: Groups) -> list[PhaseUsers]:
+    """Each group that one of a row's groups is a part of, once and in a fixed order."""
+    larger_groups: list[PhaseUsers] = []
+    for group in groups:
+        larger_groups += sorted(group.larger_groups, key=str)
+    return list(dict.fromkeys(larger_groups))
 
 
 def _combined(spreads: Sequence[OverSeeds | None]) -> OverSeeds | None:

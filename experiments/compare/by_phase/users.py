@@ -1,7 +1,19 @@
-"""Groups of users: the clients of a region that call a function, in one phase: the steady state, or a fault."""
+"""Groups of users: the clients of a region that call a function, in one phase: the steady state, or a fault.
+
+The metrics that a group is judged by depend on its phase, and on whether some clients form a *closed loop*: they wait
+for each answer before they send again.
+
+    phase                       open loop                 closed loop
+    steady state                availability, latencies   uptime, throughput, longest outage, latencies
+    a fault                     availability, latencies   uptime, throughput, longest outage
+    whole run, without faults   as the steady state       as the steady state
+    whole run, with faults      none                      none
+
+Besides, a region is always judged by its longest outage over the whole run, because that may outlast its fault.
+"""
 
 from collections.abc import Collection, Iterable, Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.measure.metric_name import MetricName
@@ -14,17 +26,22 @@ PLAIN_FUNCTIONS = {"read", "write", "add", "append", "transfer"}  # their plural
 
 Phase = tuple[str, str]  # as a metric's label and its value: ("during", "crash"), or STEADY
 
+# A group has None for a label that its metrics lack. These names say what that means for each label.
+ALL_REGIONS: Final = None
+ALL_FUNCTIONS: Final = None
+WHOLE_RUN: Final = None
+
 
 class PhaseUsers(NamedTuple):
-    """A group of users. None stands for all regions, all functions, or the whole run."""
+    """A group of users."""
 
-    region: str | None
-    function: str | None
-    phase: Phase | None
+    region: str | None  # or ALL_REGIONS
+    function: str | None  # or ALL_FUNCTIONS
+    phase: Phase | None  # or WHOLE_RUN
 
     @property
     def in_fault(self) -> bool:
-        return self.phase not in (None, STEADY)
+        return self.phase not in (WHOLE_RUN, STEADY)
 
     def metric(self, name: str) -> str:
         """The full name of a metric of this group."""
@@ -37,7 +54,8 @@ class PhaseUsers(NamedTuple):
     @property
     def larger_groups(self) -> set["PhaseUsers"]:
         """The larger groups that this one is a part of, in the same phase."""
-        return {self._replace(region=None), self._replace(function=None), PhaseUsers(None, None, self.phase)} - {self}
+        all_users = PhaseUsers(ALL_REGIONS, ALL_FUNCTIONS, self.phase)
+        return {self._replace(region=ALL_REGIONS), self._replace(function=ALL_FUNCTIONS), all_users} - {self}
 
     def __str__(self) -> str:
         """The group in words, such as `writes from eu-west-1 during crash`."""
@@ -69,14 +87,17 @@ def group_metric_of(name: str) -> GroupMetric | None:
         return GroupMetric(parts.metric, PhaseUsers(parts.region, parts.function, (parts.phase, parts.fault)))
     metric, pairs = MetricName.parse(name)
     labels = dict(pairs)
-    users = PhaseUsers(labels.pop("region", None), labels.pop("op", None), None)
+    users = PhaseUsers(labels.pop("region", ALL_REGIONS), labels.pop("op", ALL_FUNCTIONS), WHOLE_RUN)
     return None if labels else GroupMetric(metric, users)
 
 
 def judged_phases(phases: Iterable[Phase | None]) -> list[Phase | None]:
-    """The steady state, which without faults is the whole run, then `during` each fault, or `after` a momentary one."""
+    """The steady state, then `during` each fault, or `after` a momentary one.
+
+    Runs without faults have no metrics of the steady state, so the whole run takes its place.
+    """
     distinct = dict.fromkeys(phase for phase in phases if phase)
-    judged: list[Phase | None] = [STEADY if STEADY in distinct else None]
+    judged: list[Phase | None] = [STEADY if STEADY in distinct else WHOLE_RUN]
     for label, fault in distinct:
         judged_label = "during" if ("during", fault) in distinct else "after"
         if label == judged_label:
@@ -96,23 +117,27 @@ def judged_group_metrics(names: Iterable[str], *, is_closed_loop: bool) -> dict[
             parsed[name] = group_metric
     groups = {users for _, users in parsed.values()}
     phases = set(judged_phases(users.phase for users in groups))
-    has_regions = len({users.region for users in groups} - {None}) > 1
-    has_functions = len({users.function for users in groups} - {None}) > 1
-    phases_with_functions = {users.phase for users in groups if users.function and has_functions}
+    has_several_regions = len({users.region for users in groups} - {ALL_REGIONS}) > 1
+    has_several_functions = len({users.function for users in groups} - {ALL_FUNCTIONS}) > 1
+    phases_with_functions = {users.phase for users in groups if users.function and has_several_functions}
     judged = {}
     for name, (metric, users) in parsed.items():
-        if (users.region and not has_regions) or (users.function and not has_functions):
-            continue  # the same operations as without that label
-        if metric in LATENCIES and users.function is None and users.phase in phases_with_functions:
-            continue  # a percentile of reads and writes together moves with their mix
+        # If eu is the only region, its users are all users, and are judged as those. The same holds for a function.
+        repeats_all_regions = users.region and not has_several_regions
+        repeats_all_functions = users.function and not has_several_functions
+        # A percentile of reads and writes together moves with their mix, so only that of each function is judged.
+        mixes_functions = users.function is ALL_FUNCTIONS and users.phase in phases_with_functions
+        is_mixed_latency = metric in LATENCIES and mixes_functions
+        if repeats_all_regions or repeats_all_functions or is_mixed_latency:
+            continue
         if metric in _judged_metrics_of(users, phases, is_closed_loop=is_closed_loop):
             judged[name] = users
     return judged
 
 
 def _judged_metrics_of(users: PhaseUsers, phases: Collection[Phase | None], *, is_closed_loop: bool) -> tuple[str, ...]:
-    """A region's longest outage is judged over the whole run too, because it may outlast its fault."""
-    outage = (OUTAGE,) if users.phase is None and users.function is None else ()
+    """One entry of the table at the top of this file. `phases` are the judged ones."""
+    outage = (OUTAGE,) if users.phase is WHOLE_RUN and users.function is ALL_FUNCTIONS else ()
     if users.phase not in phases:
         return outage
     if not is_closed_loop:

@@ -3,9 +3,17 @@
 The best median wins, and so does any that reads the same. Notes count only beside a 0, where they tell that some runs
 had the harm: `0` beats `0 (worst 9 s)`, but `5 s` ties with `5 s (worst 9 s)`. Nothing is highlighted where that
 would mislead, and the second best then does not move up.
+
+A `Value` with a median of 5 s, the note `in eu` and a much worse seed has:
+
+    number      5000, in the unit of its column
+    text        `5 s`
+    worst       that seed, with the number 9000 and the text `9 s`
+    whole_note  `in eu; worst 9 s`
+    whole_text  `5 s (in eu; worst 9 s)`
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.designs.fewer_answers import answering_fewer
@@ -44,26 +52,38 @@ def favours_fewer_answers(column: DesignColumn) -> bool:
 
 def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[DesignRow]) -> list[int]:
     """The indexes of the rows to highlight. `rivals` has the values that compete, by the index of their row."""
-    if len({_text_that_competes(value) for value in rivals.values()}) == 1:
-        return []  # all read the same
-    # A lower bound can't win, since the true value may be any larger.
-    exact = {index: value for index, value in rivals.items() if not value.is_bound}
-    if not exact:
+    tied = _tied_for_best(rivals, column)
+    if not tied:
         return []
-    best_of = max if column.better == "higher" else min
-    best = best_of(exact.values(), key=_rank)
-    if any(_may_be_best_without_lag(value, best, column) for value in rivals.values()):
-        return []  # the machine's lag may have decided the order
-    tied = [index for index, value in exact.items() if _reads_the_same(value, best)]
-    if any(exact[index].is_bad and not exact[index].number for index in tied):
-        return []  # even the best row has a loss in some run, which a highlighted 0 would deny
+    best = _best_of(tied.values(), column)
+    lag_may_decide = any(_may_be_best_without_lag(value, best, column) for value in rivals.values())
+    # The median is 0, but some run has a loss, which a highlighted 0 would deny.
+    zero_hides_loss = any(value.number == 0 and value.is_bad for value in tied.values())
+    if lag_may_decide or zero_hides_loss:
+        return []
 
     if favours_fewer_answers(column):
         only_looking_fast = answering_fewer(rivals.keys(), rows)
-        tied = [index for index in tied if index not in only_looking_fast]
-        if all(exact[index].number != best.number for index in tied):
-            return []  # those that are left only round to the best value
+        tied = {index: value for index, value in tied.items() if index not in only_looking_fast}
+        rest_only_rounds_to_best = all(value.number != best.number for value in tied.values())
+        if rest_only_rounds_to_best:
+            return []
     return [index for index in tied if _may_win(rows[index], column)]
+
+
+def _tied_for_best(rivals: Mapping[int, Value], column: DesignColumn) -> dict[int, Value]:
+    """The best value and those that read the same, by the index of their row. Empty if no value stands out."""
+    all_read_the_same = len({_text_that_competes(value) for value in rivals.values()}) == 1
+    # A lower bound can't win, since the true value may be any larger.
+    exact = {index: value for index, value in rivals.items() if not value.is_bound}
+    if all_read_the_same or not exact:
+        return {}
+    best = _best_of(exact.values(), column)
+    return {index: value for index, value in exact.items() if _reads_the_same(value, best)}
+
+
+def _best_of(values: Iterable[Value], column: DesignColumn) -> Value:
+    return max(values, key=_rank) if column.better == "higher" else min(values, key=_rank)
 
 
 def _may_be_best_without_lag(value: Value, best: Value, column: DesignColumn) -> bool:
@@ -78,11 +98,11 @@ def _may_be_best_without_lag(value: Value, best: Value, column: DesignColumn) ->
 
 def _text_that_competes(value: Value) -> str:
     """A value's text with its note, and with its worst seed only if the median is 0."""
-    return value._replace(worst=None).whole_text if value.number else value.whole_text
+    return value.whole_text if value.number == 0 else value._replace(worst=None).whole_text
 
 
 def _rank(value: Value) -> _Rank:
-    if value.number:
+    if value.number != 0:
         return _Rank(value.number)
     return _Rank(value.number, has_note=bool(value.whole_note), worst=value.worst.value.number if value.worst else 0)
 
@@ -91,7 +111,7 @@ def _reads_the_same(value: Value, best: Value) -> bool:
     """Whether a value ties with the best. Beside a 0, the notes must be the same too."""
     if value.text != best.text:
         return False
-    return bool(value.number) or value.whole_note == best.whole_note
+    return value.number != 0 or value.whole_note == best.whole_note
 
 
 def _may_win(row: DesignRow, column: DesignColumn) -> bool:

@@ -2,6 +2,15 @@
 
 A *criterion* is one such thing. The *drawing* is the table as people see it, a `Block` that `whole_runs` makes. It has
 some columns that the table lacks, such as those of the worst seeds.
+
+The table has two sets of columns, which overlap: `shown` for people, and `columns` for programs. Both can be sorted by.
+In the drawing, a *group* is the columns under one title, and each of them has a *head* below that title:
+
+       worst seed        the title of the group
+     p50       p99       the heads of its two columns; the *heading* of the second is `worst seed: p99`
+    12 ms    340 ms
+
+A group's *forms* are itself and the narrower groups that take its place on a narrow screen.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -52,12 +61,28 @@ class Criterion(NamedTuple):
     column: DesignColumn | None = None  # the column that shows the values, if there is one
 
 
+class _SortKey(NamedTuple):
+    """Sorts the values of a column. Of equal numbers, a failure or a mere lower bound counts as the larger."""
+
+    number: float
+    is_bad: bool
+    is_bound: bool
+
+
+class _ResultCounts(NamedTuple):
+    """Sorts rows by their checks or expectations: by how many fail, and then by how many have no known result."""
+
+    failing: int
+    unknown: int
+
+
 def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
     """The criteria of a table and of its drawing, by each word that `--sort` takes for them.
 
     If two claim the same word, a name wins over a title, and a title over a heading in the drawing.
     """
-    # The shown columns come first. Under scenarios they have the p99 without a fault, and the JSON has the worst one.
+    # `shown` wins over `columns`, so that people sort by what they see. Under scenarios both have a p99: in `shown` it
+    # is the one without a fault, and in `columns` the worst one.
     of_table = [*map(_of_column, (*table.shown, *table.columns)), *_of_settings(table), *_of_results(table)]
     of_table += _of_list_command(table.rows)
     criteria: dict[str, Criterion] = {}
@@ -104,13 +129,18 @@ def _heading(group: Group, column: Column) -> str:
 
 
 def _of_column(column: DesignColumn) -> Criterion:
-    """Of equal numbers, one that is a failure or only a lower bound counts as the larger."""
-    values = []
+    keys = []
     for value in column.values:
         number = value.exported_number
-        values.append(None if number is None else (number, value.is_bad, value.is_bound))
-    is_higher_better = column.better == "higher"
-    return Criterion(column.name, column.title, values, is_higher_better, favours_fewer_answers(column), column)
+        keys.append(None if number is None else _SortKey(number, is_bad=value.is_bad, is_bound=value.is_bound))
+    return Criterion(
+        column.name,
+        column.title,
+        keys,
+        is_higher_better=column.better == "higher",
+        favours_fewer_answers=favours_fewer_answers(column),
+        column=column,
+    )
 
 
 def _of_settings(table: DesignTable) -> Iterator[Criterion]:
@@ -123,10 +153,7 @@ def _of_setting(path: str, title: str, texts: Sequence[str]) -> Criterion:
 
 
 def _of_results(table: DesignTable) -> Iterator[Criterion]:
-    """The criteria `outcome`, `checks` and `expectations`.
-
-    The last two sort by how many fail, and then by how many have no known result.
-    """
+    """The criteria `outcome`, `checks` and `expectations`."""
     yield Criterion(OUTCOME, OUTCOME, [OUTCOME_RANKS.get(row.outcome, LIKE_BASELINE) for row in table.rows])
     for kind in ("check", "expectation"):
         counts = []
@@ -134,7 +161,7 @@ def _of_results(table: DesignTable) -> Iterator[Criterion]:
             values = [column.values[index] for column in table.shown if column.kind == kind]
             failing = sum(value.is_bad for value in values)
             unknown = sum(value.number is None for value in values)
-            counts.append((failing, unknown))
+            counts.append(_ResultCounts(failing, unknown))
         yield Criterion(f"{kind}s", f"{kind}s", counts)
 
 
@@ -156,10 +183,10 @@ def _of_list_command(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
 def _of_drawing(table: DesignTable, drawn: Block) -> Iterator[tuple[str, Criterion]]:
     """Each column that the drawing has at any width, with its heading."""
     shown = {column.name: column for column in table.shown}
-    for widest in drawn.groups:
-        for group in widest.forms:
-            for column in group.columns:
-                yield _heading(group, column), _of_drawn_column(group, column, shown.get(column.name))
+    for group in drawn.groups:
+        for form in group.forms:
+            for column in form.columns:
+                yield _heading(form, column), _of_drawn_column(form, column, source=shown.get(column.name))
 
 
 def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) -> Criterion:

@@ -2,6 +2,9 @@
 
 Latencies cover answered operations only, and those without an answer are often the slow ones. So if the sides answered
 unequal shares, the row gets a note. And if that can explain its change, `better` or `worse` becomes `changed`.
+
+A row says `better` or `worse` in one of two fields, and both are corrected: `word` is what the test confirmed, and
+`looks` is what a large change seems to be if there are too few seeds to confirm it.
 """
 
 from collections.abc import Mapping
@@ -10,19 +13,16 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.metrics.classification import joined_notes
-from splitbrain.experiments.compare.metrics.estimate import (
-    ALPHA,
-    Values,
-    estimate,
-)
+from splitbrain.experiments.compare.metrics.estimate import ALPHA, Values, estimate
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
-from splitbrain.experiments.compare.metrics.unconfirmed import EACH_SHARE, MEAN_FACTOR
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import over_seeds
 
+NEVER_NOISE = 0.1  # a difference in the share answered that counts even if the seeds do not confirm it
 MOVES_MEDIAN = 0.05  # the least difference in the share answered that can explain a change of p50
+TENFOLD = 10  # a change of p50 by this factor is too large for missing answers to explain, but see HALF
 HALF = 0.5  # if a side answers no more than this share, its missing answers can explain any change of p50
 
 
@@ -64,10 +64,16 @@ def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str])
 
 def _is_noise(difference: float, shares: Values) -> bool:
     """Whether a difference in the share answered is small, and the seeds could have tested it but don't confirm it."""
-    if difference >= EACH_SHARE or not (shares.a and shares.b):
+    if difference >= NEVER_NOISE:
         return False
+    if not shares.a or not shares.b:
+        return False  # a side has no seed to test
     estimated = estimate(shares, method="differences")
-    return not estimated.same and estimated.p is not None and estimated.p > ALPHA
+    if estimated.same:
+        return False  # every seed shows the same difference, so there is no noise
+    if estimated.p is None:
+        return False  # too few seeds for a test
+    return estimated.p > ALPHA
 
 
 def _can_move_median(shares: tuple[float, float], *, medians_ms: tuple[float, float]) -> bool:
@@ -78,5 +84,5 @@ def _can_move_median(shares: tuple[float, float], *, medians_ms: tuple[float, fl
     """
     if max(shares) - min(shares) < MOVES_MEDIAN:
         return False
-    is_tenfold = max(medians_ms) >= MEAN_FACTOR * min(medians_ms)
+    is_tenfold = max(medians_ms) >= TENFOLD * min(medians_ms)
     return not is_tenfold or min(shares) <= HALF

@@ -1,6 +1,10 @@
 """Tells each side which of its runs the filters left out.
 
 A filter on a result, such as a metric, keeps only the seeds and scenarios that went one way, which biases the values.
+
+A side misses only runs of its own design. Within a group (the runs of one command), those have the same variant and
+matrix point, under any scenario. In another group the same names may mean something else, so there they must have the
+same *setup* (`Entry.setup`): equal settings and code. That is narrower, since a design has a setup for each scenario.
 """
 
 from collections.abc import Collection, Hashable, Sequence
@@ -38,17 +42,23 @@ def with_filtered_out(
     noted_sides = []
     for side in sides:
         kept = [stored[run.path.name] for run in side.runs if run.path.name in stored]
-        designs_in_groups = {_design_in_group(entry) for entry in kept}
-        setups = {entry.setup for entry in kept}
-        dropped = set()
-        for entry in unselected:
-            is_of_own_group = _design_in_group(entry) in designs_in_groups
-            is_of_other_group = entry.folder in in_scope and entry.setup in setups
-            if is_of_own_group or is_of_other_group:
-                dropped.add((entry.setup, entry.seed))
-        dropped -= {(entry.setup, entry.seed) for entry in kept}  # a run that repeats a kept one is not missed
-        noted_sides.append(_with_note(side, dropped_seeds=[seed for _, seed in dropped]))
+        dropped_seeds = _dropped_seeds(kept, unselected, in_scope=in_scope)
+        noted_sides.append(_with_note(side, dropped_seeds=dropped_seeds))
     return noted_sides
+
+
+def _dropped_seeds(kept: Sequence[Entry], unselected: Sequence[Entry], *, in_scope: Collection[str]) -> list[int]:
+    """The seed of each run that a side misses. A seed that was dropped under two scenarios is there twice."""
+    designs_in_groups = {_design_in_group(entry) for entry in kept}
+    setups = {entry.setup for entry in kept}
+    dropped = set()
+    for entry in unselected:
+        is_of_own_group = _design_in_group(entry) in designs_in_groups
+        is_of_other_group = entry.folder in in_scope and entry.setup in setups
+        if is_of_own_group or is_of_other_group:
+            dropped.add((entry.setup, entry.seed))
+    dropped -= {(entry.setup, entry.seed) for entry in kept}  # a run that repeats a kept one is not missed
+    return [seed for _, seed in dropped]
 
 
 def _design_in_group(entry: Entry) -> Hashable:

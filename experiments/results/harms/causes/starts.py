@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import Span
 
-_WAITS = ("start_delay_ns", "gossip_settle_ns")  # the settings of Dynamo whose sum is the length of a start
+_DYNAMO_WAITS = ("start_delay_ns", "gossip_settle_ns")  # the settings whose sum is the length of a start
 
 
 def starts_of(plan: Plan, recording: Recording) -> Iterator[tuple[NodeId, Span]]:
@@ -21,8 +21,10 @@ def starts_of(plan: Plan, recording: Recording) -> Iterator[tuple[NodeId, Span]]
     A modelled server starts for as long as its settings and its events say, and a real one until it answers its probe.
     """
     lengths_ns = _planned_lengths_ns(plan, recording)
-    # A real server's start has no planned length, so it lasts until an event ends it.
-    lengths_ns |= {observed.node: recording.end_ns for observed in of_kinds(recording.events, Answering)}
+    # A real server's start has no planned length. It gets one that outlasts the run, so that only an event ends it.
+    whole_run_ns = recording.end_ns
+    real_servers = [observed.node for observed in of_kinds(recording.events, Answering)]
+    lengths_ns |= dict.fromkeys(real_servers, whole_run_ns)
     if not lengths_ns:
         return
     starts: dict[NodeId, Span] = {}
@@ -43,12 +45,13 @@ def starts_of(plan: Plan, recording: Recording) -> Iterator[tuple[NodeId, Span]]
 
 
 def _planned_lengths_ns(plan: Plan, recording: Recording) -> dict[NodeId, int]:
-    """How long each server of a store with quorums takes to start, by its settings."""
+    """How long each server of Dynamo takes to start, by its settings."""
     lengths_ns: dict[NodeId, int] = {}
     for part in plan.parts:
         known = recording.known_of.get(part.name)
-        if known and known.quorums:
-            length_ns = sum(part.system.settings.get(wait) or 0 for wait in _WAITS)
+        is_dynamo = known is not None and bool(known.quorums)  # no other built-in system has configurable quorums
+        if is_dynamo:
+            length_ns = sum(part.system.settings.get(wait) or 0 for wait in _DYNAMO_WAITS)
             lengths_ns |= dict.fromkeys(recording.topology.services[part.name], length_ns)
     return lengths_ns
 
