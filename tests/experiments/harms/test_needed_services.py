@@ -1,0 +1,59 @@
+"""The services on which a workload depends."""
+
+from types import SimpleNamespace
+
+import pytest
+from msgspec.structs import replace
+from support.histories.timelines import recording
+from support.stores.made_store import PLAIN
+
+from splitbrain.actors.history import CallBegan
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.define.plan import PartPlan, WorkloadPlan
+from splitbrain.experiments.define.plan.plan import ServicePlan
+from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, overwriting_workloads
+
+SERVICES = ("web", "api", "db", "cache")  # of one server each
+TOPOLOGY = Topology.of(dict.fromkeys(SERVICES, ("us",)))
+CALLED = {"browse": "", "query": "api", "look": "cache"}  # by workload
+
+
+def plan_with(**db_settings):
+    services = tuple(
+        ServicePlan(name=name, system=PartPlan(name="dynamo", settings=db_settings if name == "db" else {}), servers=1)
+        for name in SERVICES
+    )
+    workloads = tuple(
+        WorkloadPlan(called=name, name="siblings", service=service, settings={}) for name, service in CALLED.items()
+    )
+    return replace(PLAIN, services=services, workloads=workloads)
+
+
+def with_calls(*pairs, **fields):
+    events = [(100, SERVICES.index(caller), CallBegan(1, -1, 0, callee, "get", "k", None)) for caller, callee in pairs]
+    return recording(events=events, topology=TOPOLOGY, **fields)
+
+
+def test_a_workload_calls_the_first_service_unless_it_names_another():
+    assert [called_services(plan_with(), name) for name in CALLED] == [{"web"}, {"api"}, {"cache"}]
+
+
+def test_a_workload_needs_all_callees_of_its_service_but_no_callers():
+    run = with_calls(("web", "api"), ("api", "db"), ("db", "api"))
+    assert [needed_services(plan_with(), run, name) for name in CALLED] == [
+        {"web", "api", "db"},
+        {"api", "db"},
+        {"cache"},
+    ]
+
+
+def test_a_declared_call_counts_although_it_was_never_made():
+    run = with_calls(("web", "api"), known_of={"api": SimpleNamespace(calls=("cache",))})
+    assert needed_services(plan_with(), run, "browse") == {"web", "api", "cache"}
+
+
+@pytest.mark.parametrize(("conflicts", "expected"), [("lww", ["query"]), ("hybrid", ["query"]), ("dvv", [])])
+def test_only_siblings_in_a_store_that_keeps_the_last_write_are_overwritten(conflicts, expected):
+    models = {"browse": "carts", "query": "siblings", "look": "siblings"}
+    run = replace(with_calls(("web", "api"), ("api", "db")), models=models)
+    assert overwriting_workloads(plan_with(conflicts=conflicts), run) == expected
