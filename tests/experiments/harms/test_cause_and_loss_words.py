@@ -1,0 +1,54 @@
+"""The words for causes, checks and losses, and the one outage that stands for several cells."""
+
+import pytest
+from support.stores.made_harms import grave, harm, result, users
+
+from splitbrain.experiments.results.harms.cells.cause_words import cause_text, reply_text
+from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
+from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_in
+from splitbrain.experiments.results.store.harms import Cause, Reply
+
+
+@pytest.mark.parametrize(
+    ("fields", "text"),
+    [
+        ({}, "clients wait for a silent server"),
+        ({"timeout_ms": 500}, "clients wait for a silent server (timeout 0.5 s, no retry)"),
+        (
+            {"timeout_ms": 2_000, "has_retry": True, "service": "db"},
+            "callers wait for a silent server of db (timeout 2 s, then retry)",
+        ),
+    ],
+)
+def test_a_silent_server_is_named_with_the_timeout_and_the_retry(fields, text):
+    assert cause_text(Cause(kind="silent_server", **fields)) == f"{text}; others can answer"
+
+
+def test_a_reply_has_a_count_only_if_some_failures_lack_it():
+    harms = [harm(count=4, replied=4), harm(count=4, replied=3), harm("stale")]
+    texts = [reply_text(one, Reply(status=404)) for one in harms]
+    assert texts == ["HTTP 404", "3 failed with HTTP 404", "every answered read got HTTP 404"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "fields", "text"),
+    [
+        ("check", {"is_unknown": True}, "check order is unknown"),
+        ("check", {"is_expected": True}, "check order fails, as expected"),
+        ("check", {}, "check order fails"),
+        ("doubled", {}, "2 writes doubled"),
+        ("lost", {"is_unknown": True}, "2 writes may be lost"),
+        ("lost", {"is_unknown": True, "count": 0}, "unknown if writes are lost"),
+        ("lost", {"lacking": ("n1", "n2")}, "2 writes missing on n1 and n2"),
+        ("lost", {"is_lower_bound": True, "is_overwritten": True}, "at least 2 writes overwritten concurrently"),
+    ],
+)
+def test_a_grave_harm_claims_no_more_than_is_known(kind, fields, text):
+    assert grave_text(grave(kind, **{"check": "order", "item": "write", "count": 2} | fields)) == text
+
+
+def test_the_longest_outage_of_several_cells_stands_for_them():
+    lengths_s = {"ap": 3, "eu": 7, "us": 2}
+    cells = [result(harm(seconds=length_s, who=users(name), is_total=True)) for name, length_s in lengths_s.items()]
+    longest = longest_outage_in([result(harm(seconds=9, share=0.5)), *cells])
+    assert (longest.length_ms, longest.whom, longest_outage_in([result()])) == (7_000, "in eu", None)
