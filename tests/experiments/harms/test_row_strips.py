@@ -1,0 +1,60 @@
+"""Which time a strip covers, and where its heal stands, on evidence that is written out by hand."""
+
+import pytest
+from msgspec.structs import replace
+from support.stores.made_evidence import Step, made, outage
+from support.stores.made_harms import run
+
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.run_parts import in_row
+from splitbrain.experiments.results.harms.evidence.file import write_evidence
+from splitbrain.experiments.results.harms.impact import impact_of
+from splitbrain.experiments.results.harms.table.harm_table import HarmCell, HarmRow
+from splitbrain.experiments.results.harms.table.marks import HEAL
+from splitbrain.experiments.results.harms.table.row_strips import row_strips
+
+
+def cells_of(folder, steps, hits):
+    """A cell for each step of a run that is stored in the folder."""
+    evidence, _ = made(steps, hits)
+    folder.mkdir(exist_ok=True)
+    write_evidence(folder, evidence)
+    empty = run()
+    stored = empty._replace(summary=replace(empty.summary, dir=str(folder), impact=impact_of(evidence)))
+    return [HarmCell(DesignCell((in_row(stored, row + 1),)), ()) for row in range(len(steps))]
+
+
+def drawn(*rows):
+    """For each row of cells, its seconds and its strips of four marks, with `|` for the heal."""
+    strips = row_strips([HarmRow(("title",), tuple(cells)) for cells in rows], 4)
+    return [
+        (round(length_ns / 1e9, 1), *(strip.replace(HEAL, "|") for strip in marks))
+        for length_ns, marks in zip(strips.lengths_ns, strips.marks, strict=True)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("step", "hit", "expected"),
+    [
+        pytest.param(Step(5, 9), outage(5, 6.5), (4, "█▄··|"), id="until the heal"),
+        pytest.param(Step(5, 9), outage(5, 13), (8, "██|██"), id="until the recovery"),
+        pytest.param(Step(5, 5.5), outage(5, 13), (8, "█|███"), id="a brief fault"),
+        pytest.param(Step(10), outage(10, 15), (20, "█··· "), id="never healed"),
+    ],
+)
+def test_a_strip_begins_with_its_fault_and_holds_the_heal_and_the_harm(tmp_path, step, hit, expected):
+    assert drawn(cells_of(tmp_path, [step], [hit])) == [expected]
+
+
+@pytest.mark.parametrize(
+    ("second", "lengths_s"), [(Step(15, 20), [5, 5]), (Step(15, 25), [3, 10]), (Step(9, 14), [4, 5])]
+)
+def test_rows_share_a_scale_unless_it_grows_too_much_or_passes_the_next_step(tmp_path, second, lengths_s):
+    cells = cells_of(tmp_path, [Step(5, 7), second], [outage(5, 8), outage(second.begin_s, second.begin_s + 1)])
+    assert [length_s for length_s, _ in drawn(*([cell] for cell in cells))] == lengths_s
+
+
+def test_the_design_with_the_longest_harm_sets_the_scale_and_one_that_did_not_run_has_no_strip(tmp_path):
+    (short,) = cells_of(tmp_path / "short", [Step(5, 7)], [outage(5, 6)])
+    (long,) = cells_of(tmp_path / "long", [Step(5, 11)], [outage(5, 13)])
+    assert drawn([short, long, HarmCell(None, ())]) == [(8, "▄|···", "███|█", "")]
