@@ -129,3 +129,31 @@ def test_fewer_answers_count_in_a_closed_loop_if_they_are_far_fewer_and_no_chanc
 
 def test_no_throughput_is_lower_than_none():
     assert worse_s([outage(5, 10), outage(10, 15)], **CLOSED) == []
+
+
+@pytest.mark.parametrize(("every", "times"), [(4, [(10, 20)]), (6, [])])
+def test_even_among_many_answers_a_sixth_fewer_is_not_worse(every, times):
+    evidence, (earlier, fragment, _) = made(
+        STEPS, [slow(0, 10, 0.01, every=1), slow(10, 20, 0.01, every=1), Hit(10, 20, every=every)], **CLOSED
+    )
+    for counts in (evidence.requests.sizes, evidence.requests.answered, evidence.requests.late):
+        counts *= 100
+    assert seconds(Levels(evidence).before(fragment, [earlier]).worse_times()) == times
+
+
+@pytest.mark.parametrize(
+    ("users", "failures", "times"),
+    [
+        pytest.param(BOTH, [outage(12, 13.5)], [(12, 14)], id="50 a second"),
+        pytest.param(EU, [Hit(0, 20, every=2, users=EU), outage(12, 15)], [(12, 16)], id="12.5 a second"),
+    ],
+)
+def test_throughput_is_compared_in_windows_of_at_least_a_second_and_25_answers(users, failures, times):
+    hits = [slow(2, 10, 0.01, every=1, users=users), slow(10, 20, 0.01, every=1, users=users), *failures]
+    assert worse_s(hits, **CLOSED) == times
+
+
+@pytest.mark.parametrize(("every", "is_worse"), [(10, False), (3, True)])
+def test_twice_the_share_of_a_few_earlier_failures_may_be_chance(every, is_worse):
+    """Before, 5 of 100 requests failed. Now 100 or 334 of 1,000 do."""
+    assert bool(worse_s([Hit(8, 10, every=20), Hit(10, 30, every=every)])) == is_worse
