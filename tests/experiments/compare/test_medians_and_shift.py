@@ -1,0 +1,74 @@
+"""The medians that rows show, the worst outage, and the percentiles of the shift function."""
+
+import pytest
+from msgspec.structs import replace
+from support.stores.compared_runs import stored
+
+from splitbrain.experiments.compare.comparison import MetricRow
+from splitbrain.experiments.compare.metrics.medians import bounds_of, outage_of, with_medians
+from splitbrain.experiments.compare.metrics.shift import percentiles_ms, shift_rows
+from splitbrain.experiments.compare.sides.pairing import match
+from splitbrain.experiments.measure.over_seeds import over_seeds
+
+ROW = MetricRow(
+    name="downtime_ms", of="b", unit="ms", better="lower", shown=True, a=None, b=None, ratio=None, low=1.5, high=4.0,
+    word="worse", pairs=3, method="differences",
+)  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("method", "old", "ratio", "difference"),
+    [("differences", 4, 3, 8), ("logs", 4, 3, None), ("differences", 0, None, 12), ("", 4, None, None)],
+)
+def test_the_change_is_that_of_the_medians(method, old, ratio, difference):
+    row = with_medians(replace(ROW, method=method), over_seeds([50, old, 0]), over_seeds([90, 12, 1]))
+    assert (row.a, row.b, row.ratio, row.difference, row.low) == (old, 12, ratio, difference, 1.5)
+
+
+@pytest.mark.parametrize("bounds", [(True, False), (False, True)])
+def test_a_bound_on_either_side_leaves_no_change_and_no_interval(bounds):
+    row = with_medians(ROW, over_seeds([4], [bounds[0]]), over_seeds([12], [bounds[1]]))
+    assert (row.a, row.b, row.ratio, row.difference, row.low, row.high) == (4, 12, None, None, None, None)
+
+
+def test_a_downtime_is_a_bound_in_the_runs_that_say_so():
+    runs = [stored(1, {"downtime_is_bound": 1}), stored(2, {"downtime_is_bound": 0}), stored(state="cut off")]
+    assert bounds_of("downtime_ms", runs) == [True, False, False]
+    assert bounds_of("latency_p50_ms", runs) == [False] * 3
+
+
+def test_the_region_that_was_worst_most_often_comes_first_and_no_outage_names_none():
+    def run(**outages_ms):
+        return stored(1, {f"longest_outage_ms[region={region}]": ms for region, ms in outages_ms.items()})
+
+    outage = outage_of([run(eu=900, us=5), run(eu=1, us=30), run(ap=0, us=0), run(eu=2, us=70), stored()])
+    assert (outage.regions, outage.spread[:3], outage.spread.known) == (("us", "eu"), (50, 0, 900), 4)
+    assert outage_of([stored()]) is None
+
+
+def shift_of(old_ms, new_ms):
+    """The rows of two sides whose runs have these medians, and no other percentile."""
+    sides = [[stored(seed) for seed in range(len(values))] for values in (old_ms, new_ms)]
+    by_run = {run.origin.run: {500: ms} for run, ms in zip(sides[0] + sides[1], old_ms + new_ms, strict=True)}
+    return shift_rows({"b": match(*sides)}, by_run)
+
+
+def test_a_shift_is_the_ratio_of_the_medians_within_its_interval():
+    (row,) = shift_of([10, 40, 5], [30, 125, 14])
+    assert (row.per_mille, row.of, row.a, row.b, row.ratio, row.pairs) == (500, "b", 10, 30, 3, 3)
+    assert 2 < row.low < 3 < row.high < 4
+
+
+def test_a_latency_of_zero_is_left_out_of_the_shift():
+    assert shift_of([10, 40], [0, 0]) == ()
+    (row,) = shift_of([10, 40, 5, 20], [30, 125, 14, 0])
+    assert (row.b, row.pairs) == (30, 3)
+
+
+def test_a_shift_that_the_medians_contradict_has_no_interval():
+    (row,) = shift_of([10] * 4 + [50] + [100] * 4, [30] * 4 + [49] + [300] * 4)
+    assert (row.ratio, row.low, row.high) == (0.98, None, None)
+
+
+def test_a_run_of_which_only_the_summary_is_kept_has_no_percentiles():
+    assert percentiles_ms(stored()) == {}
