@@ -1,5 +1,6 @@
 """The medians that rows show, the worst outage, and the percentiles of the shift function."""
 
+import duckdb
 import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import stored
@@ -9,6 +10,7 @@ from splitbrain.experiments.compare.metrics.medians import bounds_of, outage_of,
 from splitbrain.experiments.compare.metrics.shift import percentiles_ms, shift_rows
 from splitbrain.experiments.compare.sides.pairing import match
 from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.results.store.tables import HISTORY, HISTORY_COLUMNS
 
 ROW = MetricRow(
     name="downtime_ms", of="b", unit="ms", better="lower", shown=True, a=None, b=None, ratio=None, low=1.5, high=4.0,
@@ -72,3 +74,18 @@ def test_a_shift_that_the_medians_contradict_has_no_interval():
 
 def test_a_run_of_which_only_the_summary_is_kept_has_no_percentiles():
     assert percentiles_ms(stored()) == {}
+
+
+@pytest.mark.parametrize(("count", "tail_ms"), [(99, {}), (100, {990: 99}), (1_000, {990: 990, 999: 999})])
+def test_percentiles_are_of_enough_answers_after_the_warm_up_from_their_intended_start(tmp_path, count, tail_ms):
+    """The answers take `count`, ..., 2, 1 ms. Two slower operations are too early, and unanswered."""
+    given = {"intended_ns": "due_ns", "return_ns": "due_ns + ms * 1000000", "answered": "is_answered"}
+    columns = ", ".join(f'({given.get(name, "NULL")})::{kind} AS "{name}"' for name, kind in HISTORY_COLUMNS.items())
+    operations = f"SELECT 5000000, {count} - range, true FROM range({count}) UNION ALL VALUES (0, 2000, true), "
+    operations += "(5000000, 2000, false)"
+    with duckdb.connect() as connection:
+        history = connection.sql(f"SELECT {columns} FROM ({operations}) operations(due_ns, ms, is_answered)")
+        history.write_parquet(str(tmp_path / HISTORY))
+    found_ms = percentiles_ms(replace(stored(warm_up_ns=5_000_000), path=tmp_path))
+    assert found_ms[500] == (count + 1) // 2
+    assert {per_mille: ms for per_mille, ms in found_ms.items() if per_mille > 950} == tail_ms
