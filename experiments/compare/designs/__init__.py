@@ -6,8 +6,8 @@ Terms
     place        where a failure was tried, such as the leader or a region
     case         the runs of one row under one failure at one place, one for each seed; a *calm* case has no fault
     value        what a row shows in a column: the median over the seeds of a case, usually of its worst case
-    cell         what the table of harms says of a design, such as `no answers 2 s` (`results/harms/cells/`)
-    block        a small table with a row for each design, as a view draws it (`results/harms/blocks/`)
+    cell         what the table of harms says of a design, such as `no answers 2 s` (a `DesignCell`)
+    block        a small table with a row for each design, as a view draws it (a `Block`)
     closed loop  clients that wait for each answer before they send again; an *open loop* sends at a fixed rate
     lag          delay that the machine which ran the experiment added, and that is not the design's
 

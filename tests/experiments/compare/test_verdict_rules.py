@@ -80,6 +80,12 @@ def test_the_clause_on_a_check(failures, text):
     assert clause(Finding("worse", SURE, "check", "set", "check set", {}, failures), "b") == text
 
 
+@pytest.mark.parametrize(("word", "is_remarked"), [("worse", True), ("better", False)])
+def test_only_a_loss_says_that_other_users_have_it_too(word, is_remarked):
+    text = clause(finding(word, users="reads from eu", has_others=True), "b")
+    assert ("others are affected too" in text) is is_remarked
+
+
 @pytest.mark.parametrize(("failures", "in_runs"), [(2, "in 2 of 4 runs"), (3, "")])
 def test_a_check_that_fails_in_at_most_half_of_the_runs_says_so(failures, in_runs):
     sides = [

@@ -4,7 +4,7 @@ A block says all that the cells of its row say: numbers in columns, and the rest
 
     kill leader                         <- the title
             failed  no answers          <- two groups
-                    eu     us           <- the heads of the second group's columns
+                    eu     ap, us       <- the heads of the second group's columns
     w1      12      2.1 s  0            <- a design and its entries
     w2, w3  no harm                     <- words in place of entries
     - w1: too few replicas              <- a remark

@@ -3,7 +3,7 @@
 A cell such as `8% of writes in eu fail for 9 s, and 2 other requests (74 failed); n1 is saturated` has two
 *statements*. The first is the *phrase* on a topic, here the failed requests. It has two *clauses*, each for some users.
 
-Terms, beside those of `harms/`:
+Terms, beside those of the package above:
   example      the run whose users and cause a phrase names. The numbers are medians of all runs that have the topic.
   common       at least half of a cell's runs have it. Otherwise it is *rare*.
   grave        a failed check, or lost or doubled items. All other harms are harms to requests.

@@ -6,7 +6,7 @@
     at the end       no write lost                     3 writes lost
 
 A *failure* is what a row tries: a step of a schedule, or a scenario. A scenario may be tried at several *places*, such
-as each region. `cells/` defines the statements, topics and captions of a cell.
+as each region. The package `cells` defines the statements, topics and captions of a cell.
 
 Building it
   harm_table.py      a row for each failure, and a column for each design
