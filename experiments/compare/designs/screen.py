@@ -30,6 +30,7 @@ class DesignScreen(NamedTuple):
     table: Block  # the table of whole runs
     notes: Sequence[str]
     order_note: str = ""  # empty unless the user sorted the table
+    sorted_by: tuple[str, ...] = ()  # the names of the columns
 
     @property
     def all_notes(self) -> Sequence[str]:
@@ -50,7 +51,7 @@ class DesignScreen(NamedTuple):
 
     def table_lines(self, width: int) -> list[Text]:
         notes = [Text(line, "dim") for note in self.all_notes for line in wrapped(note, width)]
-        table = with_results_first(self.table) if self.order_note else self.table
+        table = with_results_first(self.table, self.sorted_by) if self.sorted_by else self.table
         return [*block_lines(table, width), *notes] if table.groups else notes
 
     def block_markdown(self) -> Iterator[str]:
@@ -72,9 +73,9 @@ def design_screen(table: DesignTable) -> DesignScreen:
     if all(block.title == CALM for block in blocks) and len(all_harms) == 1:
         # A user who chose the metrics gets no further columns.
         calm = blocks[0] if blocks and not table.is_requested else None
-        return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note)
+        return DesignScreen([], whole_runs(table, calm=calm), notes, table.order_note, tuple(table.sorted_by))
     title = ALL_SCENARIOS if any(row.has_failures for row in table.rows) else WHOLE_RUNS
-    return DesignScreen(blocks, whole_runs(table, title), notes, table.order_note)
+    return DesignScreen(blocks, whole_runs(table, title), notes, table.order_note, tuple(table.sorted_by))
 
 
 def _notes_on_blocks(all_harms: Sequence[DesignHarms]) -> list[str]:

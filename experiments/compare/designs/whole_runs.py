@@ -72,10 +72,18 @@ def _runs_kept(table: DesignTable) -> Iterator[Group]:
         yield single_column(RUNS_KEPT, RUNS_KEPT, entries)
 
 
-def with_results_first(block: Block) -> Block:
-    """The table with the runs kept, the checks and the expectations first, so that they stay beside the names."""
-    groups = sorted(block.groups, key=lambda group: group.name not in (RUNS_KEPT, "checks", "expectations"))
-    return block._replace(groups=tuple(groups))
+def with_results_first(block: Block, sorted_by: Collection[str]) -> Block:
+    """The table with failures and then the columns that it is sorted by, so that these stay beside the names."""
+
+    def rank(group: Group) -> int:
+        if group.name in (RUNS_KEPT, "checks", "expectations"):
+            return 0
+        has_loss = any(entry.style == "bad" for column in group.columns for entry in column.entries)
+        if has_loss and group.name not in (OUTCOME, WORST_SEED):
+            return 1
+        return 2 if group.name in sorted_by else 3
+
+    return block._replace(groups=tuple(sorted(block.groups, key=rank)))
 
 
 def _column_in_group(column: DesignColumn) -> Column:

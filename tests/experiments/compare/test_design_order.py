@@ -122,6 +122,13 @@ def test_failures_stay_beside_the_names_whatever_the_metrics():
     assert [line[:4] for line in lines if line[0] == "4"] == [["4", "passes", "passes", "7"]]
 
 
+def test_the_column_that_a_table_is_sorted_by_comes_before_the_other_values():
+    designs = [design(at, {"availability": 1 - at / 100, P99: 10 * at}) for at in (1, 2, 3)]
+    table = table_of(*designs, metrics=["availability", P99])
+    heads = next(line.plain for line in design_screen(sorted_table(table, ["p99"])).table_lines(80) if "p99" in line)
+    assert heads.index("p99") < heads.index("available")
+
+
 def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_json():
     name, runs = design(1, {P99: 2})
     flattered = Runs(name, NewestRuns(runs, [], filtered_out=4))
