@@ -145,7 +145,7 @@ def _record(trial: Trial, design: Design) -> dict[str, Any]:
 
 
 def _phrases(design_cell: DesignCell) -> list[str]:
-    return [one.text for one in statements_of(design_cell)]
+    return [statement.text for statement in statements_of(design_cell)]
 
 
 def _options(sets: Mapping[str, str]) -> str:

@@ -60,7 +60,7 @@ def panels_of(survival: Survival, of_design: str, *, is_comparison: bool) -> Ite
 def _places(scenario: Scenario, *, is_calm: bool) -> Iterator[tuple[str, list[DesignCell | None]]]:
     """The title of each place, and each design's result there."""
     columns = [
-        {one.name: without_faults(one.runs) if is_calm else one.design_cell for one in cell.places}
+        {place.name: without_faults(place.runs) if is_calm else place.design_cell for place in cell.places}
         for cell in scenario.cells
     ]
     for name in dict.fromkeys(name for column in columns for name in column):

@@ -56,8 +56,11 @@ def fault_meant(word: str) -> str | None:
     found = same_or_mistyped(word, FAULTS)
     if not found:
         for fault in _described(parts):
-            own = [each for name, *groups in _BY_WORDS if name == fault for each in groups]
-            if parts <= set(parts_of(" ".join((fault, _PLAIN, *_ROLES, *own)))):
+            words_of_fault: list[str] = []
+            for name, *groups in _BY_WORDS:
+                if name == fault:
+                    words_of_fault += groups
+            if parts <= set(parts_of(" ".join((fault, _PLAIN, *_ROLES, *words_of_fault)))):
                 found.append(fault)
     return found[0] if len(found) == 1 and HEALING.isdisjoint(parts) else None
 

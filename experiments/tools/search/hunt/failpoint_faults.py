@@ -54,7 +54,7 @@ class FailpointDraws:
                 break
             aimed += self._extra(extra, later)
             used.append(extra)
-        return [one.step for one in aimed + last], used
+        return [fault.step for fault in aimed + last], used
 
     def _last_restart(self, node: str) -> Iterator[AimedStep]:
         """Damage may only show once servers read their files again, as with records behind a half-written one."""
