@@ -8,13 +8,13 @@ from collections.abc import Collection, Sequence
 from functools import cached_property
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.columns import anomaly_columns
+from splitbrain.experiments.compare.designs.columns import anomaly_columns, columns_of
 from splitbrain.experiments.compare.designs.fewer_answers import tiers_by_answers
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
 from splitbrain.experiments.compare.designs.values import DesignColumn
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.results.overview.readings import LOST
+from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, THROUGHPUT
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys, sorted_indexes
 from splitbrain.experiments.views.blocks.block import Block
 from splitbrain.experiments.views.designs.criteria import Criterion, criteria_of, find_criterion
@@ -23,6 +23,7 @@ from splitbrain.experiments.views.designs.whole_runs import OUTCOME
 
 MOST_NAMED = 3  # designs in the note on the order
 FEWER_ANSWERS = "in latency, a design that answers clearly fewer requests than another ranks below it"
+OF_ANSWERS = (ANSWERED, "refused_share", THROUGHPUT)  # the columns that show who answers fewer
 
 
 class Orders:
@@ -52,11 +53,15 @@ class Orders:
         """A line that names the keys, and the rows that are not where their numbers would put them."""
         phrases = [self.criterion(key).title + (", descending" if key.is_descending else "") for key in keys]
         note = f"sorted by {', then by '.join(phrases)}"
-        if any(self.criterion(key).favours_fewer_answers for key in keys) and any(self._tiers):
+        if self.has_tiers(keys):
             names = self.table.short_names.names
             demoted = dict.fromkeys(names[index] for index in self.indexes(keys) if self._tiers[index])
             note += f"; {FEWER_ANSWERS}: {listed(list(demoted), most=MOST_NAMED)}"
         return note
+
+    def has_tiers(self, keys: Sequence[SortKey]) -> bool:
+        """Whether some row ranks lower in this order because it answers fewer requests."""
+        return any(self.criterion(key).favours_fewer_answers for key in keys) and any(self._tiers)
 
     @cached_property
     def _tiers(self) -> list[int]:
@@ -82,6 +87,10 @@ def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:
         sorted_by.setdefault(criterion.name, key.is_descending)
         if criterion.column:
             table = _with_column(table, criterion.column)
+    if orders.has_tiers(keys):
+        for column in columns_of(table.rows, ()):
+            if column.name in OF_ANSWERS:
+                table = _with_column(table, column)
     table = table._replace(
         shown=_without_repeated_losses([*_hidden_losses(table), *table.shown], kept=sorted_by),
         has_outcomes=table.has_outcomes or OUTCOME in sorted_by,

@@ -87,6 +87,12 @@ def test_a_design_that_answers_clearly_fewer_ranks_below_the_other_in_both_direc
     assert sorted_table(table, ["p99"]).order_note.endswith("below it: 5, 2 and 1")
 
 
+@pytest.mark.parametrize(("share", "shown"), [(0.7, [P99, "availability"]), (0.99, [P99])])
+def test_the_availability_gets_a_column_if_it_explains_the_order(share, shown):
+    table = table_of(design(1, {"availability": share, P99: 5}), design(2, {P99: 20}), metrics=[P99])
+    assert [column.name for column in sorted_table(table, ["p99"]).shown] == shown
+
+
 def test_designs_that_answer_nearly_as_many_rank_by_their_latency():
     shares_and_p99s = [(0.985, 3400), (0.97, 140), (0.94, 500), (0.93, 100)]
     designs = [design(at, {"availability": share, P99: p99}) for at, (share, p99) in enumerate(shares_and_p99s, 1)]
