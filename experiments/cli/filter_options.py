@@ -44,8 +44,8 @@ metric_option = click.option(
     "metrics",
     metavar="NAME",
     multiple=True,
-    help="Judge and tabulate this metric in place of the usual ones; may be repeated. It removes no check or "
-    "expectation, and no block on the harms of a step.",
+    help="Judge and tabulate this metric in place of the usual ones and of the blocks; may be repeated. It removes no "
+    "check or expectation.",
 )
 sort_option = click.option(
     "--sort",

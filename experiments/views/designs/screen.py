@@ -30,7 +30,7 @@ WORST_PLACES = "a failure's block has each design at its worst place; `show` has
 class DesignScreen(NamedTuple):
     """What a view shows of many designs, from top to bottom."""
 
-    blocks: Sequence[Block]  # none without faults
+    blocks: Sequence[Block]  # none without faults, or if the user chose the metrics
     table: Block  # the table of whole runs
     notes: Sequence[str]
     order_note: str = ""  # empty unless the user sorted the table
@@ -77,9 +77,11 @@ class _Counted(NamedTuple):
 
 
 def design_screen(table: DesignTable) -> DesignScreen:
-    """The screen of a table. Without faults it has no blocks."""
+    """The screen of a table. It has no blocks without faults, or if the user chose the metrics."""
     table = table.with_tags()
     blocks, notes = _counted(table)
+    if table.is_requested:
+        blocks, notes = [], [note for note in notes if note != WORST_PLACES]
     if _has_steps(table):
         drawn = drawn_table(table)
     else:
