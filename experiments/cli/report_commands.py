@@ -41,6 +41,7 @@ def compare_command(
     if filters == NO_FILTER:
         words += [pinned(store, name) for name in names]
     else:
+        filters = filters._replace(by_design=True)
         by_name = [select_runs(store, filters, name) for name in names] or [select_runs(store, filters)]
         ids = dict.fromkeys(f"'{run.origin.run}'" for runs in by_name for run in runs)
         if len(names) > 1:  # beside filters, an experiment's name means all its groups

@@ -186,7 +186,37 @@ def test_real_runs_are_selected_as_they_were_judged_and_the_table_counts_those_k
         assert says in page.read_text()
 
 
-def test_a_scenario_that_a_condition_leaves_out_is_counted(tmp_path):
+@pytest.mark.parametrize(
+    ("condition", "seeds_by_fsync"),
+    [
+        ("availability >= 90%", {1: [1, 2, 3]}),
+        ("availability >= 0.9", {1: [1, 2, 3]}),
+        ("NOT runs.availability >= 0.9", {5: [1, 2, 3]}),
+        ("p99 <= 100ms", {1: [1, 2, 3]}),
+        ("linearizable is valid", {1: [1, 2, 3]}),
+        ("availability >= 90% AND seed < 3", {1: [1, 2]}),
+        ("availability >= 90% OR cluster.fsync = 5 ms", {1: [1, 2, 3], 5: [1, 2, 3]}),
+    ],
+)
+def test_a_comparison_keeps_a_whole_design_if_most_of_its_seeds_meet_a_limit(tmp_path, condition, seeds_by_fsync):
+    percents = {(1, 1): 80, (1, 2): 95, (1, 3): 92, (5, 1): 91, (5, 2): 86, (5, 3): 85}
+    for number, ((fsync_ms, seed), percent) in enumerate(percents.items()):
+        make_run(
+            tmp_path,
+            number,
+            seed=seed,
+            group="g00000000",
+            matrix={"cluster.fsync": f"{fsync_ms}ms"},
+            cluster=replace(PLAIN.cluster, fsync_ns=fsync_ms * 1_000_000),
+            metrics={"availability": percent / 100, "latency_p99_ms": 1000.0 - 10 * percent},
+            verdicts={"linearizable": Verdict(valid=percent >= 90, checked=1)},
+        )
+    sides, _ = select_sides(tmp_path, [], RunFilter(where=condition))
+    found = {runs[0].plan.cluster.fsync_ns // 1_000_000: [run.plan.seed for run in runs] for _, runs in sides}
+    assert found == seeds_by_fsync
+
+
+def test_a_design_must_meet_a_limit_in_each_scenario_that_it_applies_to(tmp_path):
     cases = product((1, 5), ("calm", "crash"))
     for number, (fsync_ms, scenario) in enumerate(cases):
         matrix = {"cluster.fsync": f"{fsync_ms}ms", "scenario": scenario}
@@ -195,6 +225,11 @@ def test_a_scenario_that_a_condition_leaves_out_is_counted(tmp_path):
         plan = ScenarioPlan(name=scenario, title=scenario)
         metrics = {"availability": availability}
         make_run(tmp_path, number, seed=1, matrix=matrix, scenario=plan, cluster=cluster, metrics=metrics)
-    sides, _ = select_sides(tmp_path, [], RunFilter(where="availability > 99%"))
-    assert [(len(side.runs), side.runs.filtered_out) for side in sides] == [(2, 0), (1, 1)]
+    for condition, counts in (
+        ("availability > 99%", [(2, 0)]),
+        ("under crash: availability < 99%", [(2, 0)]),
+        ("under calm: availability > 99%", [(2, 0), (2, 0)]),
+    ):
+        sides, _ = select_sides(tmp_path, [], RunFilter(where=condition))
+        assert [(len(side.runs), side.runs.filtered_out) for side in sides] == counts
     assert len(matching(tmp_path, "under crash: availability < 99%")) == 1

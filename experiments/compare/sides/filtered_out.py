@@ -1,22 +1,20 @@
 """Tells each side which of its runs the filters left out.
 
-A filter on a result, such as a metric, keeps only the seeds and scenarios that went one way, which biases the values.
+A filter on a result, such as `--ok`, keeps only the seeds and scenarios that went one way, which biases the values.
 
 A side misses only runs of its own design. Within a group (the runs of one command), those have the same variant and
 matrix point, under any scenario. In another group the same names may mean something else, so there they must have the
 same *setup* (`Entry.setup`): equal settings and code. That is narrower, since a design has a setup for each scenario.
 """
 
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from splitbrain.experiments.compare.sides.pairing import NewestRuns, Runs, seeds_text
-from splitbrain.experiments.define.plan.plan import matrix_label
-from splitbrain.experiments.define.plan.seed_axis import OF_SEEDS
-from splitbrain.experiments.define.scenario import PLACE, SCENARIO
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.filters import RunFilter, select_entries
 from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.whole_designs import design_in_group
 from splitbrain.experiments.text.plurals import counted
 
 
@@ -49,22 +47,16 @@ def with_filtered_out(
 
 def _dropped_seeds(kept: Sequence[Entry], unselected: Sequence[Entry], *, in_scope: Collection[str]) -> list[int]:
     """The seed of each run that a side misses. A seed that was dropped under two scenarios is there twice."""
-    designs_in_groups = {_design_in_group(entry) for entry in kept}
+    designs_in_groups = {design_in_group(entry) for entry in kept}
     setups = {entry.setup for entry in kept}
     dropped = set()
     for entry in unselected:
-        is_of_own_group = _design_in_group(entry) in designs_in_groups
+        is_of_own_group = design_in_group(entry) in designs_in_groups
         is_of_other_group = entry.folder in in_scope and entry.setup in setups
         if is_of_own_group or is_of_other_group:
             dropped.add((entry.setup, entry.seed))
     dropped -= {(entry.setup, entry.seed) for entry in kept}  # a run that repeats a kept one is not missed
     return [seed for _, seed in dropped]
-
-
-def _design_in_group(entry: Entry) -> Hashable:
-    """What the runs of one command have in common if they differ only in their seed and scenario."""
-    point = {path: value for path, value in entry.matrix.items() if path not in (SCENARIO, PLACE, *OF_SEEDS)}
-    return entry.group or entry.folder, entry.experiment, entry.fabric, entry.variant, matrix_label(point)
 
 
 def _with_note(side: Runs, *, dropped_seeds: Sequence[int]) -> Runs:

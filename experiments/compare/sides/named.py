@@ -54,6 +54,7 @@ def select_sides(
         sides = sides_named(store, names, group_by=group_by, baseline=baseline)
         return Selected(sides, lost_among(store, names, sides))
 
+    filters = filters._replace(by_design=True)
     filtered = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
     runs = _runs_in(filtered) if names else select_runs(store, filters)
     if group_by is not None:

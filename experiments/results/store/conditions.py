@@ -22,9 +22,10 @@ from splitbrain.experiments.results.store.expectation_terms import (
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.query import Flags, QueryError, query
-from splitbrain.experiments.results.store.setting_terms import Results, with_blanks, with_flags
+from splitbrain.experiments.results.store.setting_terms import NAME, Results, with_blanks, with_flags
 from splitbrain.experiments.results.store.term_errors import why_not_sql, why_refused
 from splitbrain.experiments.results.store.views import RUNS
+from splitbrain.experiments.results.store.whole_designs import of_whole_designs
 from splitbrain.experiments.text.bad_request import BadRequest
 
 Shorthand: TypeAlias = Callable[[str], Results | None]
@@ -39,10 +40,12 @@ class Matches(NamedTuple):
     warnings: list[str]  # on values that are probably mistakes. Releases accepted them, so they change no result.
 
 
-def matches_where(store: Path, candidates: Sequence[Entry], condition: str) -> Matches:
+def matches_where(store: Path, candidates: Sequence[Entry], condition: str, *, by_design: bool = False) -> Matches:
     """The runs that match `--where`. Raises BadRequest if it is wrong."""
     try:
-        return Conditions(store, candidates).matches(condition)
+        conditions = Conditions(store, candidates)
+        matches = conditions.matches(condition)  # only this has all errors and warnings
+        return matches._replace(folders=conditions.matches(condition, by_design=True).folders) if by_design else matches
     except BadRequest as error:
         raise BadRequest(f"--where {condition}: {error}") from error
 
@@ -62,10 +65,14 @@ class Conditions:
         self.columns = dict.fromkeys((*RUNS, *self.metrics))
         self.judge = ExpectationJudge(store, candidates)
 
-    def matches(self, condition: str) -> Matches:
-        """The runs that match. Raises BadRequest with the wrong term and the remedy."""
+    def matches(self, condition: str, *, by_design: bool = False) -> Matches:
+        """The runs that match. Raises BadRequest with the wrong term and the remedy.
+
+        Args:
+            by_design: a term on metrics or checks holds for all runs of a design, or for none.
+        """
         terms = terms_of(condition)
-        decided = self._decide(condition, terms, self._as_expectation)
+        decided = self._decide(condition, terms, self._by_design if by_design else self._as_expectation)
         try:
             return self._matches(condition, decided)
         except (QueryError, BadRequest):
@@ -103,6 +110,17 @@ class Conditions:
         if any(reference.name not in self.columns and reference.name in self._paths for reference in line.references):
             return None
         return self.judge.results(line)
+
+    def _by_design(self, term: str) -> Results | None:
+        """None unless the term is an expectation, or SQL on a metric."""
+        results = self._as_expectation(term)
+        names = (name[0].strip('"').lower().removeprefix("runs.") for name in NAME.finditer(term))
+        if results is None and any(name in self.metrics for name in names):
+            holding, failing = self.matches(term).folders, self.matches(f"NOT ({term})").folders
+            results = {folder: folder in holding for folder in holding | failing}
+        if results is None:
+            results = self._with_short_metrics(term)
+        return None if results is None else of_whole_designs(results, self.candidates)
 
     def _unless_accepted(self, term: str) -> Results | None:
         """None for SQL or a setting, and else the results of another reading. Raises BadRequest if there is none."""

@@ -29,6 +29,7 @@ class RunFilter(NamedTuple):
     since: str | None = None
     where: str | None = None
     warn: Callable[[str], None] | None = None  # gets the warnings on `where`, each time that it is evaluated
+    by_design: bool = False  # whether the terms of `where` on metrics and checks keep or drop whole designs
 
 
 NO_FILTER = RunFilter()
@@ -59,6 +60,8 @@ def select_entries(store: Path, filters: RunFilter, name: str | None = None) -> 
     if not matches:
         among = f"runs of {name}" if name else f"{len(readable):,} runs in {store}"
         remedy = advice_on_tags(filters) or "`splitbrain list` takes the same ones"
+        if filters.by_design and filters.where:
+            remedy += "; here most seeds of a design must meet a limit"
         raise BadRequest(f"none of the {among} matches the filters; {remedy}")
     return matches
 
@@ -89,7 +92,7 @@ def filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> It
         for wanted in selected(named[name]):
             if candidates and wanted not in values:
                 raise BadRequest(f"--{name} {wanted}: no run has this {name}; {did_you_mean(wanted, sorted(values))}")
-    where = None if filters.where is None or not candidates else _where(store, candidates, filters.where, filters.warn)
+    where = None if filters.where is None or not candidates else _where(store, candidates, filters.where, filters)
     for entry in candidates:
         matches = all(selects(value, getattr(entry, name)) for name, value in named.items())
         matches = matches and group in (None, entry.group) and filters.ok in (None, entry.ok)
@@ -105,13 +108,13 @@ def _group(store: Path, name: str) -> str:
     return members[0].group
 
 
-def _where(store: Path, candidates: Sequence[Entry], condition: str, warn: Callable[[str], None] | None) -> set[str]:
+def _where(store: Path, candidates: Sequence[Entry], condition: str, filters: RunFilter) -> set[str]:
     from splitbrain.experiments.results.store.conditions import matches_where  # lazy: it loads DuckDB
 
-    folders, warnings = matches_where(store, candidates, condition)
-    if warn is not None:
+    folders, warnings = matches_where(store, candidates, condition, by_design=filters.by_design)
+    if filters.warn is not None:
         for warning in warnings:
-            warn(warning)
+            filters.warn(warning)
     return folders
 
 
