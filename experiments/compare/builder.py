@@ -81,6 +81,7 @@ def compare_sides(
         with_shift=with_shift,
         brief=brief,
         voting=shown if every or labelled else judged_metrics(all_pairs.runs),
+        named=metrics,
         has_scenarios=bool(prepared.scenario_tables),
         identical_points=[] if with_identical else identical_scenarios(all_pairs),
     )

@@ -54,6 +54,7 @@ class Scope(NamedTuple):
     with_shift: bool  # whether the latency is compared at each percentile
     brief: bool  # whether to leave out the metrics with labels that are not shown
     voting: Sequence[str]  # the metrics of `shown` that enter the verdict even if users are judged
+    named: Sequence[str] = ()  # the values of `--metric`
     has_scenarios: bool = False  # whether the points are those of a table of scenarios
     identical_points: Collection[str] = ()  # where the sides' requests are the same, and need not be read
 
@@ -192,7 +193,12 @@ def _test_all_pairs(points: Points, scope: Scope, requests: Requests) -> _Tested
     # The verdicts are therefore built twice: here to count their tests, and below with the count of the metrics' tests.
     verdict_tests = sum(row.p is not None for row in matched_rows(family))
     metrics = metric_rows(
-        family, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.needs_row
+        family,
+        shown=scope.shown,
+        named=scope.named,
+        other_tests=verdict_tests,
+        titles=titles,
+        is_needed=scope.needs_row,
     )
     metric_tests = sum(row.shown and row.p is not None for row in metrics)
 

@@ -1,7 +1,5 @@
 """Puts one finding into a clause, such as `answers reads in 1.4 ms, not 360 ms`."""
 
-from math import inf
-
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import (
@@ -103,7 +101,7 @@ def _form(finding: Finding, letter: str) -> str:
         return WITHOUT_FIGURES
     if finding.measure is FINAL_OUTAGE and finding.word == "better":
         return RECOVERY_FORM
-    if finding.measure and inf not in finding.values:  # an infinite latency reads `no answer`, which fits none of FORMS
+    if finding.measure:
         return FORMS[finding.measure]
     if finding.is_of_safety:
         return ANOMALY_FORM

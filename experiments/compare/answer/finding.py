@@ -4,7 +4,6 @@ Sides are named by their letters, and the baseline is `a`.
 """
 
 from collections.abc import Callable, Mapping
-from math import isfinite
 from typing import Any, Literal, NamedTuple
 
 import msgspec
@@ -104,12 +103,7 @@ class Finding(NamedTuple):
             "point": self.point,
             "when": self.when,
             "certainty": self.certainty.name.lower(),
-            "a": _finite_or_none(baseline_value),
-            "b": _finite_or_none(side_value),
+            "a": baseline_value,
+            "b": side_value,
             "minority": msgspec.to_builtins(self.minority),
         }
-
-
-def _finite_or_none(value: float | None) -> float | None:
-    """The latency of requests that got no answer is infinite, which JSON can't hold."""
-    return value if value is not None and isfinite(value) else None

@@ -21,7 +21,8 @@ from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.text.short_amounts import short_amount
 
-FAR_TAIL = "latency_p99_9_ms"  # it can grow tenfold while the mean latency grows too little to matter
+# The p99.9 can grow tenfold while the mean latency grows too little to matter.
+PERCENTILES = ("latency_p50_ms", "latency_p99_ms", "latency_p99_9_ms")
 
 
 def findings_of(part: Comparison, letter: str) -> tuple[Finding, ...]:
@@ -106,16 +107,23 @@ def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:
             yield _finding_on_row(part, row, title, texts, anomaly_of_metric(row.name))
 
 
+def unjudged_latencies(part: Comparison, letter: str) -> Iterator[Finding]:
+    """A finding for each percentile of all requests that doubled, although the side's users show no loss."""
+    if not part.users or any(finding.word == "worse" for finding in findings_of(part, letter)):
+        return
+    for row in part.metrics:
+        is_tested_loss = row.of == letter and row.p is not None and _likely_word(row) == "worse"
+        if row.name in PERCENTILES and is_tested_loss and row.a and row.b and row.b >= EACH_FACTOR * row.a:
+            yield _finding_on_row(part, row, title_of(row.name), metric_texts(part, row), anomaly=None)
+
+
 def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
-    """A finding for each large change of a shown metric or the far tail that may be a loss, but is in no verdict.
+    """A finding for each large change of a shown metric that may be a loss, but is in no verdict.
 
     Either the metric only explains, or it has no better direction and changed in too few seeds for a test. In the
     first case the medians are compared, and in the second the highest values. Large means by EACH_FACTOR or more.
     """
-    rows = list(part.shown)
-    if part.users:  # with `--metric`, only the named ones are of interest
-        rows += [row for row in part.metrics if row.name == FAR_TAIL and not row.shown]
-    for row in rows:
+    for row in part.shown:
         if row.of != letter or not row.spread_a or not row.spread_b:
             continue
         if not row.votes and _likely_word(row) in ("worse", "changed"):

@@ -12,6 +12,7 @@ the first two keep a side from being called better.
 from collections.abc import Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
+from splitbrain.experiments.compare.answer.clauses import clause
 from splitbrain.experiments.compare.answer.doubts import (
     FEW_REQUESTS,
     fewest_seeds,
@@ -19,7 +20,7 @@ from splitbrain.experiments.compare.answer.doubts import (
     lacks_seeds,
 )
 from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.answer.findings import findings_of
+from splitbrain.experiments.compare.answer.findings import findings_of, unjudged_latencies
 from splitbrain.experiments.compare.answer.possible_losses import (
     OF_USERS,
     TitledRow,
@@ -256,5 +257,8 @@ def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: 
     unknown += [title for row, title in voting_rows if row.word == "unknown"]
     if unknown:
         yield f"these runs don't show whether {listed(list(dict.fromkeys(unknown)))} changed"
+    for part in parts:
+        for finding in unjudged_latencies(part, letter):
+            yield f"{part.title(letter)} {clause(finding, letter)}; `--metric {finding.metric}` judges that"
     if not _metric_words(parts, letter):
         yield "no metric has a value on both sides"

@@ -72,6 +72,8 @@ def _sentence_without_findings(verdicts: Sequence[SideVerdict]) -> str:
         return f"No difference that matters was found between {sides}."
     if all(verdict.is_identical for verdict in verdicts):
         return f"{sides} are identical as far as they were compared."
+    if not any(verdict.may_be_worse or verdict.not_compared for verdict in verdicts):
+        return f"These runs rule out a loss that matters, but not every difference between {sides}."
     return f"These runs don't show whether {sides} differ."
 
 

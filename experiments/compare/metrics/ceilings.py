@@ -1,12 +1,14 @@
 """Gives a user's own metric a better direction, from an expectation such as `waiting_requests < 5000`.
 
-That value may be a mere ceiling, below which nobody minds a change. So less is better only in a change that is large,
-and comes near the ceiling: a rise from 300 to 600 is worse, but one from 3 to 60, or from 600 to 900, is only a change.
+Unless `--metric` names the metric, that value may be a mere ceiling, below which nobody minds a change. Less is then
+better only in a change that is large, and comes near the ceiling: a rise from 300 to 600 is worse, but one from 3 to
+60, or from 600 to 900, is only a change.
 """
 
 from collections.abc import Iterable
 from itertools import product
 from statistics import median
+from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.metrics.estimate import Values
 from splitbrain.experiments.define.plan import Plan
@@ -17,14 +19,33 @@ LEAST_FACTOR = 2  # between the sides, in every seed
 LEAST_SHARE = 0.1  # of the ceiling, which the higher side's median must reach
 
 
-def ceiling_of(metric: str, plans: Iterable[Plan]) -> float | None:
-    """The lowest value that these plans expect a metric to stay below, in its unit; None if they name none."""
+Direction: TypeAlias = Literal["lower", "higher", ""]
+
+
+class Bound(NamedTuple):
+    """A value that a file expects a metric not to cross."""
+
+    better: Direction  # the side of it on which the metric should stay
+    value: float  # in the metric's unit
+
+
+def better_direction(metric: str, plans: Iterable[Plan], values: Values, *, is_named: bool) -> Direction:
+    """Which way a change of a user's own metric is better; "" if neither is."""
+    bounds = bounds_in(plans, metric)
+    directions = {bound.better for bound in bounds}
+    if is_named and len(directions) == 1:
+        return directions.pop()
+    ceilings = [bound.value for bound in bounds if bound.better == "lower"]
+    return "lower" if ceilings and _nears_ceiling(values, min(ceilings)) else ""
+
+
+def bounds_in(plans: Iterable[Plan], metric: str) -> set[Bound]:
+    """The values that these plans expect a metric to stay below or above."""
     lines = {line for plan in plans for line in (*plan.expect, *plan.group_expect)}
-    ceilings = (_ceiling_in(line, metric) for line in lines)
-    return min((ceiling for ceiling in ceilings if ceiling is not None), default=None)
+    return {bound for line in lines if (bound := _bound_in(line, metric))}
 
 
-def _ceiling_in(line: str, metric: str) -> float | None:
+def _bound_in(line: str, metric: str) -> Bound | None:
     try:
         claim = expect.parse(line).claim
     except ValueError:  # written in another release's grammar
@@ -32,13 +53,15 @@ def _ceiling_in(line: str, metric: str) -> float | None:
     if not isinstance(claim, Comparison) or claim.operator in ("==", "!="):
         return None
     lower, higher = (claim.left, claim.right) if claim.operator in ("<", "<=") else (claim.right, claim.left)
-    if not isinstance(lower, Reference) or lower.name != metric:
+    is_ceiling = isinstance(lower, Reference)
+    bounded, limit = (lower, higher) if is_ceiling else (higher, lower)
+    if not isinstance(bounded, Reference) or bounded.name != metric:
         return None
-    bound = expect.value(higher, lambda _: None)  # `64 * 1024` has a value, and a bound with a metric has none
-    return None if bound is None else bound / lower.in_base_units(1)
+    value = expect.value(limit, lambda _: None)  # `64 * 1024` has a value, and a bound with a metric has none
+    return None if value is None else Bound("lower" if is_ceiling else "higher", value / bounded.in_base_units(1))
 
 
-def nears_ceiling(values: Values, ceiling: float) -> bool:
+def _nears_ceiling(values: Values, ceiling: float) -> bool:
     """Whether either side has twice the other's value in every seed, and a median of a tenth of the ceiling."""
     if not values.a or not values.b:
         return False

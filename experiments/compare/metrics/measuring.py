@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.minority import minority_of
 from splitbrain.experiments.compare.comparison import MetricRow
-from splitbrain.experiments.compare.metrics.ceilings import ceiling_of, nears_ceiling
-from splitbrain.experiments.compare.metrics.classification import MeasuredMetric
+from splitbrain.experiments.compare.metrics.ceilings import better_direction
+from splitbrain.experiments.compare.metrics.classification import LEAST_SHARE, MeasuredMetric
 from splitbrain.experiments.compare.metrics.estimate import (
     Estimate,
     Method,
@@ -31,17 +31,20 @@ from splitbrain.experiments.results.store import StoredRun
 OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
 
 
-def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> MeasuredMetric:
-    """A metric's values on both sides and the estimate of their difference, not yet classified."""
+def measured(
+    name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False, is_named: bool = False
+) -> MeasuredMetric:
+    """A metric's values on both sides and the estimate of their difference. `is_named`: by the user's `--metric`."""
     per_run_a = values_of(name, matched.a)
     per_run_b = values_of(name, matched.b)
     metric = metric_definition(name)._replace(name=name)
     is_user_defined = bool(own_among([name]))
     if is_user_defined:
         per_seed = by_seed.reduce(per_run_a, per_run_b, method="differences").values
-        ceiling = ceiling_of(name, (run.plan for run in (*matched.a, *matched.b)))
-        if ceiling is not None and nears_ceiling(per_seed, ceiling):
-            metric = metric._replace(better="lower")
+        plans = (run.plan for run in (*matched.a, *matched.b))
+        metric = metric._replace(better=better_direction(name, plans, per_seed, is_named=is_named))
+        if metric.better and is_named:
+            metric = metric._replace(least=LEAST_SHARE)
     return measured_values(metric, letter, matched, by_seed, per_run_a, per_run_b, shown=shown)
 
 
@@ -151,7 +154,8 @@ def _is_new_staleness(share_metric: str, matched: Matched, per_run_a: Counts, pe
 
     if any(per_run_a) == any(per_run_b):
         return False
-    return is_new_staleness(matched, stale_reads(matched.a, per_run_a), stale_reads(matched.b, per_run_b))
+    a, b = stale_reads(matched.a, per_run_a), stale_reads(matched.b, per_run_b)
+    return is_new_staleness(matched, a, b, shares=values_of(share_metric, (*matched.a, *matched.b)))
 
 
 def _is_open_ended(spread_a: OverSeeds, spread_b: OverSeeds, estimated: Estimate, *, least: float) -> bool:

@@ -4,16 +4,19 @@ Two sides are *controlled* if their runs are repeatable and have the same seeds,
 """
 
 from collections.abc import Sequence
+from math import comb
 from statistics import median
 
-from splitbrain.experiments.compare.metrics.estimate import FEWEST
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, differences
 from splitbrain.experiments.compare.sides.setups import code_of
+from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.store import StoredRun
 
 Counts = Sequence[float | None]  # for each run of a side; None if the run has no value
 
+PROBABLE_P = 0.01  # the highest p-value, without a correction, at which a change in the whole run is probable
+LEAST_STALE_SHARE = METRICS["stale_reads_share"].least
 LEAST_STALE_READS = 5  # in all runs of a side together
 LATE_HOSTS = 2  # a write is late by the lag of the host that sends it, and of the one that receives it
 
@@ -49,27 +52,49 @@ def is_new_anomaly(matched: Matched, a: Counts, b: Counts) -> bool:
     return (matched.paired or is_in_most(a) or is_in_most(b)) and differ_in_design(matched)
 
 
-def is_new_staleness(matched: Matched, a: Counts, b: Counts) -> bool:
-    """Whether one side alone has stale reads that count as a failed check does.
+def is_beyond_chance(matched: Matched, a: Counts, b: Counts) -> bool:
+    """Whether one side alone has a harm, and in so many seeds that chance would hardly put them all there.
 
-    Many designs allow a rare stale read. So controlled sides need FEWEST seeds, or else LEAST_STALE_READS. Other sides
-    must differ in design, and need LEAST_STALE_READS and some in most runs, without those that lag explains.
+    With five seeds on each side, a harm in all five of one has the chance 1/252, which is below PROBABLE_P.
+    Source: Fisher's exact test.
     """
     if any(a) == any(b):
         return False
-    if any(a):
-        counts, runs, other_runs = a, matched.a, matched.b
-    else:
-        counts, runs, other_runs = b, matched.b, matched.a
-    if matched.is_controlled:
-        return len({run.plan.seed for run in runs}) >= FEWEST or _total(counts) >= LEAST_STALE_READS
-    usual_lag_ms = median(map(_lag_ms, other_runs))
-    counts = [None if _is_due_to_lag(run, usual_lag_ms) else count for run, count in zip(runs, counts, strict=True)]
-    return _total(counts) >= LEAST_STALE_READS and is_in_most(counts) and differ_in_design(matched)
+    seeds_a, seeds_b = (len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
+    seeds, counts = (seeds_a, a) if any(a) else (seeds_b, b)
+    harmed_seeds = seeds * sum(1 for count in counts if count) // len(counts)  # a seed may have several runs
+    chance = comb(seeds, harmed_seeds) / comb(seeds_a + seeds_b, harmed_seeds)
+    return chance <= PROBABLE_P and (matched.is_controlled or differ_in_design(matched))
 
 
-def _total(counts: Counts) -> int:
-    return round(sum(count for count in counts if count))
+def is_new_staleness(matched: Matched, a: Counts, b: Counts, *, shares: Counts) -> bool:
+    """Whether one side alone has stale reads that count as a failed check does. Many designs allow a rare one.
+
+    They do if they are beyond chance, or a share that matters. Sides that are not controlled must differ in design,
+    and have that share in most runs, without those that lag explains.
+
+    Args:
+        a, b: the number of stale reads in each run.
+        shares: their share in each run of both sides.
+    """
+    if any(a) == any(b):
+        return False
+    a, b = _without_late_runs(a, matched.a, others=matched.b), _without_late_runs(b, matched.b, others=matched.a)
+    if is_beyond_chance(matched, a, b):
+        return True
+    counts = a if any(a) else b
+    matters = round(_total(counts)) >= LEAST_STALE_READS and _total(shares) / len(counts) >= LEAST_STALE_SHARE
+    return matters and (matched.is_controlled or (is_in_most(counts) and differ_in_design(matched)))
+
+
+def _total(counts: Counts) -> float:
+    return sum(count for count in counts if count)
+
+
+def _without_late_runs(counts: Counts, runs: Sequence[StoredRun], *, others: Sequence[StoredRun]) -> Counts:
+    """Each run's stale reads; None if lag explains them."""
+    usual_lag_ms = median(map(_lag_ms, others))
+    return [None if _is_due_to_lag(run, usual_lag_ms) else count for run, count in zip(runs, counts, strict=True)]
 
 
 def _lag_ms(run: StoredRun) -> float:

@@ -23,6 +23,7 @@ def metric_rows(
     sides: Mapping[str, Matched],
     *,
     shown: Sequence[str],
+    named: Container[str] = (),
     other_tests: int = 0,
     titles: Mapping[str, str] | None = None,
     is_needed: Callable[[str], bool] = bool,
@@ -32,6 +33,7 @@ def metric_rows(
     Args:
         sides: letter -> its runs matched with those of the baseline.
         shown: names of metrics, in display order.
+        named: those of them that the user named with `--metric`.
         other_tests: the number of verdicts that are tested in the same family.
         titles: letter -> the name of that side in notes; by default its letter.
         is_needed: whether a metric that has labels, and is not shown, gets a row.
@@ -42,7 +44,7 @@ def metric_rows(
     for letter, matched in sides.items():
         names = metric_names((*matched.a, *matched.b))
         needed = (name for name in names if name in shown_names or not _has_labels(name) or is_needed(name))
-        metrics += _all_measured(needed, letter, matched, shown=shown_names)
+        metrics += _all_measured(needed, letter, matched, shown=shown_names, named=named)
     rows = classified_rows([metric for metric in metrics if metric.row.shown], other_tests=other_tests)
     rows = [_with_leaders(row, sides[row.of], titles) for row in rows]
     rows += _hidden_rows(metrics, other_tests=other_tests)
@@ -83,7 +85,7 @@ def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
 
 
 def _all_measured(
-    names: Iterable[str], letter: str, matched: Matched, *, shown: Container[str] = ()
+    names: Iterable[str], letter: str, matched: Matched, *, shown: Container[str] = (), named: Container[str] = ()
 ) -> Iterator[MeasuredMetric]:
     """Measure each of these metrics. Many labels of a metric have the same values, and those are estimated once."""
     by_seed = BySeed(matched)
@@ -97,7 +99,7 @@ def _all_measured(
         if earlier and earlier.row.method:  # a row without a method has a note that holds only for its own name
             yield earlier._replace(row=replace(earlier.row, name=name))
         else:
-            known[key] = measured(name, letter, matched, by_seed, shown=name in shown)
+            known[key] = measured(name, letter, matched, by_seed, shown=name in shown, is_named=name in named)
             yield known[key]
 
 

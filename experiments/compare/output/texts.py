@@ -8,6 +8,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import Side
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, Difference
 from splitbrain.experiments.compare.sides.setups import CODE
+from splitbrain.experiments.compare.users.measures import LATENCIES
 from splitbrain.experiments.compare.users.user_changes import Section
 from splitbrain.experiments.results.overview.cell import VariantCell
 
@@ -74,7 +75,8 @@ def lines_of(section: Section) -> Iterator[Line]:
     text = section.measure.text
     for row in section.rows:
         cells = []
-        for spread, change in zip(row.spreads, row.changes, strict=True):
+        spreads = row.quoted if row.quoted and section.measure in LATENCIES else row.spreads  # as the sentence has it
+        for spread, change in zip(spreads, row.changes, strict=True):
             if spread:
                 mark = change.mark if change else ""
                 cells.append(VariantCell(spread.median_text(text), spread.short_spread_text(text), mark))

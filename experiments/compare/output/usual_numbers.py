@@ -4,7 +4,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.answer.findings import (
-    findings_of,
     is_shown_as_range,
     judged_texts,
     judged_title,
@@ -14,8 +13,8 @@ from splitbrain.experiments.compare.comparison import CHANGES, Comparison, Metri
 from splitbrain.experiments.compare.designs import time_served
 from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
 from splitbrain.experiments.compare.sides.pairing import BASELINE
-from splitbrain.experiments.compare.users.measures import ANSWERED, LARGE, LATENCIES, SERVED
-from splitbrain.experiments.compare.words import change
+from splitbrain.experiments.compare.users.measures import ANSWERED, SERVED
+from splitbrain.experiments.compare.words import change, excludes_no_change
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.measure.metrics import metric_definition
@@ -113,9 +112,9 @@ def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> Numbe
     texts = metric_texts(part, row)
     if not texts:
         return None
-    has_change = texts.get(row.of) != texts.get(BASELINE) and change(row)
+    change_text = _change_text(row) if texts.get(row.of) != texts.get(BASELINE) and change(row) else ""
     for letter, spread in ((BASELINE, row.spread_a), (row.of, row.spread_b)):
-        notes = [_change_text(part, row)] if has_change and letter == row.of else []
+        notes = [change_text] if change_text and letter == row.of else []
         if spread and not is_shown_as_range(row) and not is_set_by_arrivals(name, comparison.runs.get(letter, ())):
             worst = _worst_seed_text(name, spread)
             if worst and worst != texts[letter]:
@@ -139,23 +138,11 @@ def _worst_seed_text(name: str, spread: OverSeeds) -> str:
     return bounded(short_value(name, worst), is_bound=is_bound)
 
 
-def _change_text(part: Comparison, row: MetricRow) -> str:
-    """A metric's change, with a warning if a latency jumped although the tests found no change for any users.
-
-    A percentile of all requests can jump with the mix of reads and writes alone.
-    """
-    if part.users and _is_large_change_of_latency(row):
-        has_finding_on_users = any(finding.measure for finding in findings_of(part, row.of))
-        if not has_finding_on_users:
-            return f"{change(row)}, may be chance"
-    return change(row)
-
-
-def _is_large_change_of_latency(row: MetricRow) -> bool:
-    for measure in LATENCIES:
-        if measure.metric == row.name and row.a and row.b:
-            return abs(measure.level(row.b) - measure.level(row.a)) >= LARGE
-    return False
+def _change_text(row: MetricRow) -> str:
+    """A metric's change. One that several seeds can't tell from chance says so, or is left out if it can't matter."""
+    if row.word == "no noise estimate" or row.looks or row.word in CHANGES or excludes_no_change(row):
+        return change(row)
+    return "" if row.word == "no detectable change" else f"{change(row)}, may be chance"
 
 
 def _has_refusals(part: Comparison) -> bool:

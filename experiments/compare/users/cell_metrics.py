@@ -32,7 +32,7 @@ def cell_rows(
 
 def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_paired: bool) -> MetricRow:
     """The row of one change. Its values are left empty at first, and `with_medians` fills them in."""
-    a, b = _finite_spread(cells, cell, BASELINE), _finite_spread(cells, cell, letter)
+    a, b = _spread(cells, cell, BASELINE), _spread(cells, cell, letter)
     measure, (users,), period = cell
     metric = metric_definition(measure.metric)
     better: Literal["lower", "higher"] = "lower" if measure.level(1) > measure.level(0) else "higher"
@@ -71,8 +71,7 @@ def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_p
     return with_medians(row, a, b)
 
 
-def _finite_spread(cells: Cells, cell: Cell, letter: str) -> OverSeeds:
-    """A changed cell's values on one side, without the infinite latencies of unanswered requests."""
-    spread = over_seeds(cells.finite_values(cell, cells.sides[letter]))
-    assert spread  # a cell without a finite value is not tested
+def _spread(cells: Cells, cell: Cell, letter: str) -> OverSeeds:
+    spread = over_seeds(cells.judged_values(cell, cells.sides[letter]))
+    assert spread  # a cell without a value is not tested
     return spread

@@ -9,8 +9,8 @@ from dataclasses import replace
 from itertools import product
 from typing import NamedTuple, TypeAlias
 
+from splitbrain.experiments.compare.users.answered_latency import answered_ms, undisturbed_requests
 from splitbrain.experiments.compare.users.final_outages import final_outage_ms, has_long_recovered
-from splitbrain.experiments.compare.users.mean_latency import mean_ms, undisturbed_requests
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
     DOWNTIME,
@@ -25,7 +25,7 @@ from splitbrain.experiments.compare.users.measures import (
 )
 from splitbrain.experiments.compare.users.periods import Period
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.requests import Group, Requests, merged
 from splitbrain.experiments.measure.users.table import Table, WindowCell
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import DELIVERY
@@ -108,28 +108,19 @@ class RunValues:
         if cell.measure is FINAL_OUTAGE:
             return final_outage_ms(table, groups, spans[-1])
         if cell.measure is MEAN:
-            return mean_ms(self.undisturbed(cell))
+            return answered_ms(MEAN, self.requests(cell))
         return _value_from_totals(cell.measure, self.totals(cell))
 
     def is_lower_bound(self, cell: Cell) -> bool:
         """Whether a downtime could be longer, since its users were still down when the run ended."""
         return self._table_of(cell.crowd).is_lower_bound(self.groups(cell.crowd)) and bool(self.value(cell))
 
-    def answered_latency_ms(self, cell: Cell) -> float | None:
-        """The p50 or the p99 of only the requests that got an answer."""
-        totals = self.totals(cell)
-        if totals.answered + totals.refused < totals.requests:
-            groups = self.groups(cell.crowd)
-            answers = {}
-            for group in groups:
-                requests = self.table.requests[group]
-                answers[group] = requests.where(requests.answered)
-            totals = Table(self.table.span, (), answers, ()).cell(groups, self.spans(cell.period))
-        return totals.wait_p99_ms if cell.measure is TAIL else totals.wait_p50_ms
-
-    def undisturbed(self, cell: Cell) -> Requests:
-        """The requests of a cell without faults. The run must have some of the cell's users."""
-        return undisturbed_requests(self._table_of(cell.crowd), self.groups(cell.crowd), self.spans(cell.period))
+    def requests(self, cell: Cell) -> Requests:
+        """The requests behind a cell's latency. The run must have some of the cell's users."""
+        groups, spans = self.groups(cell.crowd), self.spans(cell.period)
+        if cell.measure is MEAN:
+            return undisturbed_requests(self.table, groups, spans)
+        return merged([self.table.requests[group].due_in(span) for group, span in product(groups, spans)])
 
     def has_long_recovered(self, cell: Cell) -> bool:
         """Whether a cell's users were served at the end of its period."""

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from math import inf
 
+from splitbrain.experiments.compare.users.answered_latency import answered_ms
 from splitbrain.experiments.compare.users.cell_values import Cell, Crowd, RunValues, UserGroup
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
@@ -83,9 +84,31 @@ class Cells:
             return [None] * len(runs)  # in a closed loop, the throughput shows the lack of answers
         return [run.value(cell) if run else None for run in self._in_period(cell, runs)]
 
-    def finite_values(self, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
-        """The `values` with None for an infinite latency. The share served accounts for those unanswered requests."""
-        return [None if value == inf else value for value in self.values(cell, runs)]
+    def judged_values(self, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
+        """The `values` that are tested, which are finite."""
+        return self.answered_latencies_ms(cell, runs) if self.counts_only_answers(cell) else self.values(cell, runs)
+
+    def counts_only_answers(self, cell: Cell) -> bool:
+        """Whether a cell is a mean latency, or a percentile that the unanswered requests of some run would hide."""
+        if cell.measure not in LATENCIES:
+            return cell.measure is MEAN
+        return any(run.value(cell) == inf for run in self._by_run_id.values() if run.spans(cell.period))
+
+    def answered_latencies_ms(
+        self, cell: Cell, runs: Sequence[StoredRun], *, up_to_ms: float = inf
+    ) -> list[float | None]:
+        """Each run's latency of only the requests that got an answer, and within `up_to_ms`."""
+        latencies_ms: list[float | None] = []
+        for run in self._in_period(cell, runs):
+            if run and run.value(cell) is not None:
+                latencies_ms.append(answered_ms(cell.measure, run.requests(cell), up_to_ms=up_to_ms))
+            else:
+                latencies_ms.append(None)
+        return latencies_ms
+
+    def requests(self, cell: Cell, runs: Sequence[StoredRun]) -> Requests:
+        """The requests behind a cell's latency, in all these runs together. Some run must have a value."""
+        return merged([run.requests(cell) for run in self._with_users(cell, runs)])
 
     def spread(self, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
         """The median and the range of the runs' values. Only a whole run's downtime can be a lower bound."""
@@ -102,14 +125,6 @@ class Cells:
         if best is None or best.median >= spread.median or spread.median == inf:
             return spread
         return spread._replace(lag_bound=LagRange(cell.measure.metric, spread.median, best.median).bound)
-
-    def answered_latencies_ms(self, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
-        """Each run's latency of only the requests that got an answer."""
-        return [run.answered_latency_ms(cell) if run else None for run in self._in_period(cell, runs)]
-
-    def undisturbed(self, cell: Cell, runs: Sequence[StoredRun]) -> Requests:
-        """The requests of a cell without faults, in all these runs together. Some run must have a value."""
-        return merged([run.undisturbed(cell) for run in self._with_users(cell, runs)])
 
     def have_long_recovered(self, cell: Cell, runs: Sequence[StoredRun]) -> bool:
         """Whether a cell's users were served at the end of each of these runs."""

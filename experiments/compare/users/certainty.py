@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.metrics.estimate import ALPHA as ALPHA_OF_CHECKS
 from splitbrain.experiments.compare.metrics.estimate import FEWEST, estimate, two_modes_p
-from splitbrain.experiments.compare.metrics.one_sided import is_new_staleness
+from splitbrain.experiments.compare.metrics.one_sided import PROBABLE_P, is_new_staleness
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
@@ -47,7 +47,6 @@ from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.define.plan.programs import is_real_time
 
 ALPHA = 0.003  # the chance of a false alarm in each family; five seeds can reach 0.002
-PROBABLE_P = 0.01  # the highest p-value, without a correction, at which a change in the whole run is probable
 PRECISE_FACTOR = 2  # a change that rests on that p-value must be this many times the least one that matters
 
 
@@ -212,7 +211,7 @@ class CellTests:
         if len(cell.crowd) != len(in_all_regions):
             return False
         a, b = self._cells.stale_reads(cell, self._matched.a), self._cells.stale_reads(cell, self._matched.b)
-        return is_new_staleness(self._matched, a, b)
+        return is_new_staleness(self._matched, a, b, shares=(*sample.values.a, *sample.values.b))
 
     def _test_final_outage(self, sample: Sample) -> TestedChange | None:
         """None unless one side has long recovered, and the other never."""

@@ -5,7 +5,6 @@ from statistics import fmean
 
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cells import Cells
-from splitbrain.experiments.compare.users.mean_latency import is_due_to_more_answers
 from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
     FAILOVER,
@@ -48,10 +47,6 @@ def matters(sample: Sample, cells: Cells, matched: Matched, *, has_noisy_windows
     if measure is FAILOVER:
         may_be_split_votes = has_noisy_windows and high < SPLIT_VOTES * low
         return high - low >= LEAST_FAILOVER_MS and not may_be_split_votes
-    if measure is MEAN:
-        a, b = cells.undisturbed(cell, matched.a), cells.undisturbed(cell, matched.b)
-        faster, slower = (a, b) if sample.change > 0 else (b, a)
-        return fewer_requests >= ENOUGH_REQUESTS and not is_due_to_more_answers(faster, slower)
     if measure is DOWNTIME:
         concerned_requests = more_requests * (high - low) / 1_000 / cell.period.seconds
         return high - low >= LEAST_DOWNTIME_MS and (is_closed_loop or concerned_requests >= LEAST_REQUESTS)
@@ -59,7 +54,7 @@ def matters(sample: Sample, cells: Cells, matched: Matched, *, has_noisy_windows
         return True
     if measure in (SERVED, *OUTCOMES, STALE):
         return _shares_differ(low, high, fewer_requests)
-    if measure in LATENCIES:
+    if measure in (*LATENCIES, MEAN):
         is_tiny = _is_single_window(sample) and high - low < min(LEAST_WAIT_MS, NEARLY_DOUBLE * low)
         return not is_tiny and _has_enough_requests(sample, fewer_requests)
     # This is the throughput, where few requests on one side are the very change.

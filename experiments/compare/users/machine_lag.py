@@ -10,7 +10,6 @@ Checks and anomalies always count. So do stale reads on one side alone, which ha
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from math import inf
 from statistics import fmean
 from typing import NamedTuple
 
@@ -79,7 +78,7 @@ class _Sides(NamedTuple):
 
 
 def _mean(values: Counts) -> float | None:
-    known = [value for value in values if value is not None and value != inf]
+    known = [value for value in values if value is not None]
     return fmean(known) if known else None
 
 
@@ -135,13 +134,13 @@ class CellLag:
             return False
         if cell.measure is STALE and not any(self._cells.values(cell, sides.better)):
             return False
-        measured = sides.means(partial(self._cells.values, cell))
+        measured = sides.means(partial(self._cells.judged_values, cell))
         best = sides.means(lambda runs: [self._best_value(cell, run) for run in runs])
         return is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag)
 
     def _best_value(self, cell: Cell, run: StoredRun) -> float | None:
         """None if the run has no value, or if its lag has an unknown effect on it."""
-        (value,) = self._best.values(cell, [run])
+        (value,) = self._best.judged_values(cell, [run])
         if value is None or run.summary is None or cell.measure in (*LATENCIES, MEAN):
             return value
         lag = lag_of(run.summary)

@@ -18,7 +18,6 @@ from typing import NamedTuple
 from splitbrain.experiments.measure.metric_titles import short_value
 
 NOTABLE, LARGE, HUGE = 0.5, 1.0, 5.0  # sizes of a change, in levels
-LEAST_RISE_OF_MEAN = 1.25  # the smallest factor by which a mean latency must grow to matter
 
 
 class Measure(NamedTuple):
@@ -52,7 +51,7 @@ MEDIAN = Measure("wait_p50_ms", "latency_p50_ms", "latency p50", lambda ms: log(
 STALE = Measure("stale_share", "stale_reads_share", "stale reads", lambda share: 7 * sqrt(max(0, share)), 0.1)
 TAIL = Measure("wait_p99_ms", "latency_p99_ms", "latency p99", lambda ms: log(max(ms, 0.001), 3), log(1.1, 3))
 # Of the answered requests, and only in the time without a fault. A few requests can move it, as they can a p99.
-MEAN = Measure("wait_mean_ms", "latency_mean_ms", "mean latency", TAIL.level, log(LEAST_RISE_OF_MEAN, 3))
+MEAN = Measure("wait_mean_ms", "latency_mean_ms", "mean latency", TAIL.level, log(1.25, 3))
 
 MEASURES = (DOWNTIME, SERVED, ANSWERED, REFUSED, FAILED, FINAL_OUTAGE, FAILOVER, THROUGHPUT, MEDIAN, STALE, TAIL, MEAN)
 OUTCOMES = (ANSWERED, REFUSED, FAILED)

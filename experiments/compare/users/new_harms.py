@@ -1,18 +1,18 @@
-"""Finds a kind of harm to requests that most runs of one side have, and no run of the other.
+"""Finds a kind of harm to requests that many runs of one side have, and no run of the other.
 
 The tests of users need a change of some size, and would call a small new error rate no difference. Slowness is left to
 them, since its limit follows each side's usual latency.
 """
 
 from collections.abc import Mapping, Sequence
-from math import comb
 from statistics import median
 
 from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.minority import minority_of
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.metrics.one_sided import differ_in_design, is_in_most
+from splitbrain.experiments.compare.metrics.estimate import Values
+from splitbrain.experiments.compare.metrics.one_sided import is_beyond_chance, is_in_most
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
-from splitbrain.experiments.compare.users.certainty import PROBABLE_P
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, REFUSED, SERVED, STALE, Measure
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import side_texts
@@ -45,17 +45,20 @@ def with_new_harms(findings: list[Finding], part: Comparison, letter: str) -> li
 
 
 def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding | None:
-    """The finding on one kind of harm; None unless most runs of one side have it, and no run of the other."""
+    """The finding on one kind of harm; None unless one side alone has it, beyond chance or in most runs."""
     baseline_shares, side_shares = _shares(slot, matched.a), _shares(slot, matched.b)
     is_worse = any(side_shares)
     harmed_shares = side_shares if is_worse else baseline_shares
     other_shares = baseline_shares if is_worse else side_shares
-    if not other_shares or any(other_shares) or not is_in_most(harmed_shares):
+    if not other_shares or any(other_shares):
         return None
     measure = MEASURES_BY_HARM[slot][0]
-    is_probable = measure is not STALE and _is_probable(harmed_shares, matched, is_baseline=not is_worse)
+    # New stale reads are confirmed in their cell, which allows for the machine's lag.
+    is_probable = measure is not STALE and is_beyond_chance(matched, baseline_shares, side_shares)
+    if not is_probable and not is_in_most(harmed_shares):
+        return None
     spreads = {BASELINE: over_seeds(baseline_shares), letter: over_seeds(side_shares)}
-    return Finding(
+    finding = Finding(
         word="worse" if is_worse else "better",
         certainty=Certainty.PROBABLE if is_probable else Certainty.POSSIBLE,
         kind="users",
@@ -67,6 +70,7 @@ def _finding(slot: Slot, matched: Matched, letter: str, point: str) -> Finding |
         measure=measure,
         size=measure.level(median(harmed_shares)),
     )
+    return finding.of_minority(minority_of(Values(baseline_shares, side_shares, paired=False)), letter, measure.text)
 
 
 def _shares(slot: Slot, runs: Sequence[StoredRun]) -> list[float]:
@@ -79,19 +83,3 @@ def _shares(slot: Slot, runs: Sequence[StoredRun]) -> list[float]:
             count = sum(harm.count for harm in harms if harm.slot == slot and not harm.is_unknown)
             shares.append(count / max(1, count, summary.metrics.get("operations", 0)))
     return shares
-
-
-def _is_probable(shares: Sequence[float], matched: Matched, *, is_baseline: bool) -> bool:
-    """Whether another design has a harm in so many seeds that chance would hardly put them all on one side.
-
-    With five seeds on each side, a harm in all five of one has the chance 1/252, which is below PROBABLE_P.
-
-    Source: Fisher's exact test.
-    """
-    baseline_seeds = len({run.plan.seed for run in matched.a})
-    side_seeds = len({run.plan.seed for run in matched.b})
-    seeds = baseline_seeds if is_baseline else side_seeds
-    harmed_runs = sum(1 for share in shares if share)
-    harmed_seeds = seeds * harmed_runs // len(shares)  # a seed may have several runs
-    chance = comb(seeds, harmed_seeds) / comb(baseline_seeds + side_seeds, harmed_seeds)
-    return chance <= PROBABLE_P and (matched.is_controlled or differ_in_design(matched))

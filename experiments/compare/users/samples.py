@@ -1,13 +1,16 @@
 """Chooses the cells of the table of users that are tested, and takes their values on two sides, one for each seed."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
+from math import inf
 from statistics import fmean
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.metrics.estimate import Values
+from splitbrain.experiments.compare.metrics.one_sided import Counts
 from splitbrain.experiments.compare.metrics.seeds import BySeed
 from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.users.answered_latency import slowest_comparable_ms
 from splitbrain.experiments.compare.users.cell_values import Cell, Crowd, UserGroup
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import (
@@ -48,12 +51,49 @@ def samples_of(cells: Cells, matched: Matched) -> dict[Cell, Sample]:
     for measure in MEASURES:
         for crowd, period in product(_crowds(cells, measure), _periods(cells, measure)):
             cell = Cell(measure, crowd, period)
-            a, b = cells.finite_values(cell, matched.a), cells.finite_values(cell, matched.b)
-            values = by_seed.reduce(a, b, method="differences").values
-            if values.a and values.b:
-                levels = values._replace(a=list(map(measure.level, values.a)), b=list(map(measure.level, values.b)))
-                samples[cell] = Sample(cell, values, levels, change=fmean(levels.b) - fmean(levels.a))
+            sample = _sample(cell, by_seed, cells.judged_values(cell, matched.a), cells.judged_values(cell, matched.b))
+            if sample and sample.change and cells.counts_only_answers(cell):
+                sample = _without_further_answers(sample, cells, matched, by_seed)
+            if sample:
+                samples[cell] = sample
     return samples
+
+
+def _sample(cell: Cell, by_seed: BySeed, a: Counts, b: Counts) -> Sample | None:
+    """The sample of these values of each run; None if a side has none."""
+    values = by_seed.reduce(a, b, method="differences").values
+    if not values.a or not values.b:
+        return None
+    levels = values._replace(a=list(map(cell.measure.level, values.a)), b=list(map(cell.measure.level, values.b)))
+    return Sample(cell, values, levels, change=fmean(levels.b) - fmean(levels.a))
+
+
+def _without_further_answers(sample: Sample, cells: Cells, matched: Matched, by_seed: BySeed) -> Sample | None:
+    """A latency without the late answers that only the slower side gave; None if it is then not the slower one."""
+    cell = sample.cell
+    slower, faster = (matched.b, matched.a) if sample.change > 0 else (matched.a, matched.b)
+    limit_ms = slowest_comparable_ms(cells.requests(cell, slower), faster=cells.requests(cell, faster))
+    if limit_ms == inf:
+        return sample
+    slower_ms, faster_ms = (
+        cells.answered_latencies_ms(cell, slower, up_to_ms=limit_ms),
+        cells.judged_values(cell, faster),
+    )
+    a_ms, b_ms = (faster_ms, slower_ms) if sample.change > 0 else (slower_ms, faster_ms)
+    comparable = _sample(cell, by_seed, a_ms, b_ms)
+    if comparable is None or comparable.change * sample.change <= 0:
+        return None
+    # Leaving answers out adds noise, so a change that mostly remains is tested as it was measured.
+    return sample if 2 * abs(comparable.change) >= abs(sample.change) else comparable
+
+
+def of_all_users(samples: Mapping[Cell, Sample]) -> Iterator[Sample]:
+    """The samples of each measure's largest crowds, over all the time in which it is judged."""
+    of_all_time = [sample for sample in samples.values() if sample.covers_all_time]
+    for sample in of_all_time:
+        crowds = (other.cell.crowd for other in of_all_time if other.measure is sample.measure)
+        if not any(set(sample.cell.crowd) < set(crowd) for crowd in crowds):
+            yield sample
 
 
 def _periods(cells: Cells, measure: Measure) -> Sequence[Period]:

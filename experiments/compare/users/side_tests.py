@@ -13,6 +13,7 @@ from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.certainty import CellTests, TestedChange
+from splitbrain.experiments.compare.users.few_seeds import changes_in_few_seeds
 from splitbrain.experiments.compare.users.measures import INCLUDED_IN, LARGE, MEASURES, MEDIAN, Measure
 from splitbrain.experiments.compare.users.samples import Sample, samples_of
 from splitbrain.experiments.compare.users.undecided import undecided_measures
@@ -44,8 +45,17 @@ def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: boo
             for cell, change in _changes_of_groups(tested, samples, cells):
                 if cell not in changes or changes[cell].certainty < change.certainty:
                     changes[cell] = change
-    changes = {cell: change for cell, change in changes.items() if not _is_contradicted(cell, changes)}
+    of_means = dict(changes)  # a gain in a few seeds must not contradict a loss in all
+    for cell, change in changes_in_few_seeds(samples):
+        if cell not in changes or _weight(changes[cell]) < _weight(change):
+            changes[cell] = change
+    changes = {cell: change for cell, change in changes.items() if not _is_contradicted(cell, change, of_means)}
     return SideChanges(changes, undecided_measures(samples, changes, cells, matters=tests.matters))
+
+
+def _weight(change: CellChange) -> tuple[bool, Certainty]:
+    """Of two changes of one cell, a confirmed loss counts, and otherwise the surer one."""
+    return change.is_confirmed and change.word == "worse", change.certainty
 
 
 def _changes_of_groups(
@@ -82,7 +92,7 @@ def _changes_of_groups(
                 yield sample.cell, CellChange(sample.change, tested.certainty, tested.chance, holds_throughout=True)
 
 
-def _is_contradicted(cell: Cell, changes: Mapping[Cell, CellChange]) -> bool:
+def _is_contradicted(cell: Cell, change: CellChange, changes: Mapping[Cell, CellChange]) -> bool:
     """Whether a measure that includes a cell's own moved the other way, for the same users at the same time.
 
     For example, a better p50 is no gain if the throughput of its closed loop fell. The other change must be confirmed,
@@ -91,7 +101,6 @@ def _is_contradicted(cell: Cell, changes: Mapping[Cell, CellChange]) -> bool:
     including_measure = INCLUDED_IN.get(cell.measure)
     if including_measure is None:
         return False
-    change = changes[cell]
     (users,) = cell.crowd
     including_groups = (users,) if users.is_delivery else (users, users._replace(function=None))
     least_certainty = min(change.certainty, Certainty.PROBABLE)

@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.users.measures import (
     SERVED,
     THROUGHPUT,
 )
-from splitbrain.experiments.compare.users.samples import Sample
+from splitbrain.experiments.compare.users.samples import Sample, of_all_users
 from splitbrain.experiments.compare.users.user_changes import CellChange, Undecided
 
 # The measures whose intervals must leave no room. A p99 or a failover varies too much, and is open only if it moved.
@@ -38,8 +38,9 @@ def undecided_measures(
     moved = [sample for sample in _moved_without_change(samples, changes) if matters(sample)]
     room_for_loss = []
     room_for_gain = []
-    for sample in _samples_to_bound(samples, cells):
-        if min(sample.levels.counts) < FEWEST:
+    for sample in of_all_users(samples):
+        bounded = BOUNDED_IN_CLOSED_LOOP if cells.is_closed_loop(sample.cell.crowd[0]) else BOUNDED_IN_OPEN_LOOP
+        if sample.measure not in bounded or min(sample.levels.counts) < FEWEST:
             continue
         interval = estimate(sample.levels, method="differences")
         if interval.high > sample.measure.least:
@@ -69,18 +70,6 @@ def _moved_without_change(samples: Mapping[Cell, Sample], changes: Mapping[Cell,
         has_moved = sample.measure is MEAN or abs(sample.change) >= NOTABLE
         if has_moved and (sample.measure, word) not in found:
             yield sample
-
-
-def _samples_to_bound(samples: Mapping[Cell, Sample], cells: Cells) -> Iterator[Sample]:
-    """The whole run of the largest crowds, in each measure whose interval must leave no room."""
-    of_whole_run = [cell for cell in samples if cell.period.is_whole_run]
-    for cell in of_whole_run:
-        bounded = BOUNDED_IN_CLOSED_LOOP if cells.is_closed_loop(cell.crowd[0]) else BOUNDED_IN_OPEN_LOOP
-        if cell.measure not in bounded:
-            continue
-        crowds = (other.crowd for other in of_whole_run if other.measure is cell.measure)
-        if not any(set(cell.crowd) < set(crowd) for crowd in crowds):
-            yield samples[cell]
 
 
 def _titles(samples: Iterable[Sample]) -> tuple[str, ...]:

@@ -1,31 +1,34 @@
-"""A user's own metric fails a gate if it doubles in every seed, and comes near what the file expects."""
+"""A user's own metric fails a gate by its bound in the file: as a built-in one if it is named, else if it doubles."""
 
 import pytest
 from msgspec.structs import replace
-from support.stores.compared_runs import PLAN, compared
+from support.stores.compared_runs import PLAN, side
 
+from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
-from splitbrain.experiments.compare.metrics.ceilings import ceiling_of
+from splitbrain.experiments.compare.metrics.ceilings import bounds_in
 
 BEFORE = [40, 20, 60, 50, 30]
 
 
-def gate(after, expectation="backlog < 1000"):
-    return gate_of(compared("backlog", BEFORE, after, plan=replace(PLAN, expect=(expectation,))), "worse")
+def gate(after, *expectations, metrics=()):
+    plan = replace(PLAN, expect=expectations or ("backlog < 1000",))
+    sides = [side("a", "backlog", BEFORE, plan=plan), side("b", "backlog", after, plan=plan)]
+    return gate_of(compare_sides(sides, metrics=metrics), "worse")
 
 
 @pytest.mark.parametrize(
-    ("lines", "ceiling"),
+    ("lines", "bounds"),
     [
-        (["lag_s < 2min"], 120),
-        (["500ms >= lag_s"], 0.5),
-        (["lag_s < 3 * 2s"], 6),
-        (["lag_s < 7s", "lag_s <= 3s", "lag_s < 9s", "lag_s < 5s"], 3),
-        (["lag_s > 1s", "1s == lag_s", "other_s < 1s", "lag_s < other_s", "lag_s < 2 * other_s"], None),
+        (["lag_s < 2min"], {("lower", 120)}),
+        (["500ms >= lag_s"], {("lower", 0.5)}),
+        (["lag_s < 3 * 2s", "lag_s <= 3s"], {("lower", 6), ("lower", 3)}),
+        (["lag_s > 1s", "2s <= lag_s"], {("higher", 1), ("higher", 2)}),
+        (["1s == lag_s", "other_s < 1s", "lag_s < other_s", "lag_s < 2 * other_s", "other_s < lag_s"], set()),
     ],
 )
-def test_the_ceiling_is_the_lowest_upper_bound_in_the_metrics_unit(lines, ceiling):
-    assert ceiling_of("lag_s", [replace(PLAN, expect=tuple(lines))]) == ceiling
+def test_bounds_have_a_direction_and_the_metrics_unit(lines, bounds):
+    assert bounds_in([replace(PLAN, expect=tuple(lines))], "lag_s") == bounds
 
 
 @pytest.mark.parametrize(
@@ -49,3 +52,20 @@ def test_a_pass_names_a_change_that_it_does_not_judge():
 
 def test_a_pass_names_a_large_change_in_a_few_seeds():
     assert "changes backlog from 40 to 900, in 2 of 5 runs" in gate([40, 20, 60, 900, 900]).reason
+
+
+@pytest.mark.parametrize(
+    ("factor", "expectations", "outcome"),
+    [
+        (1.06, ["backlog < 100000"], "failed"),
+        (1.04, ["backlog < 100000"], "passed"),
+        (0.5, ["backlog < 100000"], "passed"),
+        (0.9, ["backlog > 1"], "failed"),
+        (1.5, ["backlog > 1"], "passed"),
+        (1.5, ["backlog > 1", "backlog < 100000"], "passed"),  # neither direction is better
+        (1.5, ["elections < 5"], "passed"),
+    ],
+)
+def test_a_named_metric_with_a_bound_need_not_double(factor, expectations, outcome):
+    after = [value * factor for value in BEFORE]
+    assert gate(after, *expectations, metrics=["backlog"]).outcome == outcome

@@ -1,6 +1,7 @@
 """The rules that judge one cell of the table of users, each at its limits."""
 
 from dataclasses import replace
+from math import inf
 from types import SimpleNamespace
 
 import pytest
@@ -153,7 +154,7 @@ def test_a_gain_is_dropped_if_the_measure_that_includes_it_has_a_loss(
 ):
     cell, total = Cell(measure, (USERS,), WINDOW), Cell(including, (USERS._replace(function=None),), period)
     changes = {cell: CellChange(-1, SURE, 0, True), total: CellChange(levels, certainty, 0, True)}
-    assert _is_contradicted(cell, changes) is expected
+    assert _is_contradicted(cell, changes[cell], changes) is expected
 
 
 def cells_of(matched, a, b):
@@ -171,10 +172,10 @@ def test_the_values_of_a_run():
     cells = cells_of(matched, steady(), steady(down_s=(5, 6), waits_ms=dict.fromkeys(range(30), 70)))
     values = {}
     for measure in (ANSWERED, FAILED, MEDIAN, TAIL):
-        (values[measure],) = cells.finite_values(Cell(measure, (USERS,), cells.whole_run), matched.b)
-    assert values == {ANSWERED: 0.95, FAILED: 0.05, MEDIAN: 5, TAIL: None}
+        (values[measure],) = cells.judged_values(Cell(measure, (USERS,), cells.whole_run), matched.b)
+    assert values == {ANSWERED: 0.95, FAILED: 0.05, MEDIAN: 5, TAIL: 70}
     tail = Cell(TAIL, (USERS,), cells.whole_run)
-    assert cells.answered_latencies_ms(tail, matched.b) == [70]
+    assert cells.values(tail, matched.b) == [inf]
     assert cells.request_count(tail, [*matched.a, *matched.b]) == 4_000
     assert cells.waited_ms(tail, matched.b[0]) == pytest.approx(1_970 * 5 + 30 * 70)
     assert cells.values(Cell(MEAN, (USERS,), cells.calm_period), matched.a) == [5]
@@ -241,7 +242,6 @@ def test_users_without_a_value_or_with_another_change_get_their_own_row(spreads,
 def test_a_mean_latency_needs_three_seeds_to_be_probable(seeds, certainty):
     matched, change = sides(seeds), sample(MEAN, [10] * seeds, [40] * seeds)
     cells = counting(matched, 99, 99)
-    cells.undisturbed = lambda *_: steady().requests[READERS]
     tests = CellTests({change.cell: change}, cells, matched, pairs=1, is_table=False)
     assert [found.certainty for found in tests.changes_in([change])] == [certainty]
 

@@ -49,7 +49,9 @@ def test_outcomes_in_real_time(metric: str, a: list[float], b: list[float], outc
 @pytest.mark.parametrize("values", [[1.0] * 5, [0, 0, 1, 0, 0]])
 def test_an_anomaly_that_one_side_never_has_is_judged_by_default(metric: str, values: list[float]) -> None:
     sides = [side("never", metric, [0] * 5), side("some", metric, values)]
-    assert [compare_sides(order).shown[0].word for order in (sides, sides[::-1])] == ["worse", "better"]
+    is_one_stale_read = "stale" in metric and not all(values)
+    words = ["too few runs to say"] * 2 if is_one_stale_read else ["worse", "better"]
+    assert [compare_sides(order).shown[0].word for order in (sides, sides[::-1])] == words
 
 
 @pytest.mark.parametrize("counted", [["writes_missing"], ["writes_lost", "writes_missing"]], ids=["register", "set"])

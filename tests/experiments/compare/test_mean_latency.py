@@ -9,7 +9,8 @@ from support.stores.steady_users import CRASH, READERS, steady
 
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.users.mean_latency import is_due_to_more_answers, mean_ms
+from splitbrain.experiments.compare.users.answered_latency import answered_ms, slowest_comparable_ms
+from splitbrain.experiments.compare.users.measures import MEAN
 
 ONE_IN_200 = range(50, 2_000, 200)
 
@@ -21,7 +22,7 @@ def stalling(wait_ms, requests=ONE_IN_200, **more):
 def test_the_mean_weighs_rows_by_their_requests_and_leaves_out_the_unanswered():
     rows = steady(waits_ms={0: 20, 1: 2, 2: 900, 3: 50, 4: 8}, failed=[2]).requests[READERS].where(slice(5))
     rows = rows._replace(sizes=np.array([1, 1, 1, 3, 1]))
-    assert [mean_ms(rows, without_slowest=count) for count in (0, 2, 4, 6)] == [30, 20, 5, None]
+    assert [answered_ms(MEAN, rows, up_to_ms=limit_ms) for limit_ms in (900, 20, 8, 1)] == [30, 10, 5, None]
 
 
 @pytest.mark.parametrize(("wait_ms", "outcome"), [(245, "passed"), (265, "failed")])
@@ -30,10 +31,12 @@ def test_a_rise_matters_from_a_quarter_on(wait_ms, outcome):
     assert gate_of(compared([steady(faults=())] * 5, stalling(wait_ms, faults=())), "worse").outcome == outcome
 
 
-def test_a_pass_names_a_far_tail_that_leaves_the_mean_within_its_quarter():
+def test_a_far_tail_that_leaves_the_mean_within_its_quarter_leaves_the_gate_undecided():
     tails = ({"latency_p99_9_ms": 5.0}, {"latency_p99_9_ms": 200.0})
     gate = gate_of(compared([steady(faults=())] * 5, stalling(200, faults=()), metrics=tails), "worse")
-    assert str(gate) == "gate passed: new has latency p99.9 of 200 ms, not 5 ms, which the gate allows"
+    assert str(gate) == (
+        "gate undecided: new has latency p99.9 of 200 ms, not 5 ms; `--metric latency_p99_9_ms` judges that"
+    )
 
 
 def test_the_gate_quotes_the_time_without_a_fault():
@@ -64,7 +67,8 @@ def test_one_more_answer_excuses_no_tail():
 @pytest.mark.parametrize(("late", "is_excused"), [(16 + 3 * 4, True), (16 + 3 * 4 + 1, False)])
 def test_sixteen_more_answers_excuse_three_deviations_more_late_ones(late, is_excused):
     failing, slow = steady(failed=range(16)), steady(waits_ms=dict.fromkeys(range(late), 5_000))
-    assert is_due_to_more_answers(failing.requests[READERS], slow.requests[READERS]) == is_excused
+    limit_ms = slowest_comparable_ms(slow.requests[READERS], faster=failing.requests[READERS])
+    assert limit_ms == (5 if is_excused else 5_000)
 
 
 def test_a_gain_of_one_group_hides_no_open_loss_of_another():

@@ -93,18 +93,22 @@ def test_an_anomaly_of_one_side_needs_more_evidence_the_more_chance_there_is(opt
 
 
 @pytest.mark.parametrize(
-    ("options", "stale_reads", "counts"),
+    ("options", "stale_reads", "reads", "counts"),
     [
-        ({"fabric": "sim"}, [0, 1, 0], True),
-        ({"fabric": "sim"}, [1, 3], False),
-        ({"fabric": "sim"}, [0, 5], True),
-        ({}, [0, 2, 3], True),
-        ({}, [0, 1, 3], False),
-        ({}, [0, 9, 0], False),
-        ({"differ": False}, [0, 2, 3], False),
+        ({"fabric": "sim"}, [0, 1, 0], 100, False),
+        ({"fabric": "sim"}, [1, 1, 1, 1, 0], 100, False),
+        ({"fabric": "sim"}, [1, 1, 1, 1, 1], 100_000, True),  # a chance of 1/252
+        ({"fabric": "sim"}, [5], 4_000, True),
+        ({"fabric": "sim"}, [5], 6_000, False),
+        ({"fabric": "sim"}, [0, 5], 100, True),
+        ({}, [0, 2, 3], 100, True),
+        ({}, [0, 1, 3], 100, False),
+        ({}, [0, 9, 0], 100, False),
+        ({"differ": False}, [1, 1, 1, 2, 3], 100, False),
     ],
 )
-def test_stale_reads_of_one_side_need_five_reads_or_three_controlled_seeds(options, stale_reads, counts):
+def test_stale_reads_of_one_side_count_if_beyond_chance_or_a_share_that_matters(options, stale_reads, reads, counts):
     matched, none = matched_runs(len(stale_reads), **options), [0] * len(stale_reads)
-    assert is_new_staleness(matched, none, stale_reads) == counts
-    assert is_new_staleness(matched, stale_reads, none) == counts
+    shares = [count / reads for count in stale_reads]
+    assert is_new_staleness(matched, none, stale_reads, shares=shares) == counts
+    assert is_new_staleness(matched, stale_reads, none, shares=shares) == counts
