@@ -15,7 +15,6 @@ from splitbrain.experiments.compare.answer.leaders import ends_with_other_leader
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.compare.users.measures import (
-    ANSWERED,
     DOWNTIME,
     LATENCIES,
     MEAN,
@@ -80,8 +79,6 @@ def findings_on_users(part: Comparison, letter: str) -> Iterator[Finding]:
     moves = _moves_in_column(part, column)
     if ends_with_other_leader(part, letter):
         moves = _without_latencies_due_to_election(moves)
-    moves = [move for move in moves if not _is_latency_due_to_failures(move, moves, column)]
-    moves = [move for move in moves if not _repeats_a_percentile(move, moves)]
     moves = _without_downtime_against_throughput(moves, part, letter)
     for measure in MEASURES:
         for word in ("worse", "better"):
@@ -99,14 +96,6 @@ def _moves_in_column(part: Comparison, column: int) -> list[_Move]:
     return moves
 
 
-def _repeats_a_percentile(move: _Move, moves: Sequence[_Move]) -> bool:
-    """Whether a mean latency only says what a p50 or a p99 says at least as surely."""
-    if move.measure is not MEAN:
-        return False
-    percentiles = [other for other in moves if other.measure in LATENCIES and other.change.word == move.change.word]
-    return any(other.is_confirmed or not move.is_confirmed for other in percentiles)
-
-
 def _without_latencies_due_to_election(moves: Sequence[_Move]) -> list[_Move]:
     """Keep a move of a latency only if some latency had moved in that direction before the faults.
 
@@ -115,19 +104,6 @@ def _without_latencies_due_to_election(moves: Sequence[_Move]) -> list[_Move]:
     words_before_faults = {move.change.word for move in moves if move.measure in LATENCIES and move.is_before_faults}
     latencies = (*LATENCIES, MEAN)
     return [move for move in moves if move.measure not in latencies or move.change.word in words_before_faults]
-
-
-def _is_latency_due_to_failures(move: _Move, moves: Sequence[_Move], column: int) -> bool:
-    """Whether a latency moved only because unanswered requests count as the slowest, and those have a move too."""
-    if move.measure not in LATENCIES:
-        return False
-    answered_only = move.row.quoted  # each side's latency without its unanswered requests
-    if answered_only == move.row.spreads:  # unanswered requests made no difference
-        return False
-    if _medians_show_change(move, move.measure, answered_only[0], answered_only[column]):
-        return False
-    failures = [other for other in moves if other.measure in (ANSWERED, SERVED, DOWNTIME)]
-    return any(failure.change.kind == move.change.kind for failure in failures)
 
 
 def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, letter: str) -> list[_Move]:

@@ -152,8 +152,6 @@ def _is_new_staleness(share_metric: str, matched: Matched, per_run_a: Counts, pe
                 counts.append(value)  # 0, or None if it is not known
         return counts
 
-    if any(per_run_a) == any(per_run_b):
-        return False
     a, b = stale_reads(matched.a, per_run_a), stale_reads(matched.b, per_run_b)
     return is_new_staleness(matched, a, b, shares=values_of(share_metric, (*matched.a, *matched.b)))
 

@@ -1,29 +1,15 @@
 """The latency of only the requests that got an answer, by which a side that answers more can look slower."""
 
-from collections.abc import Sequence
 from math import inf, sqrt
 
 import numpy as np
 
 from splitbrain.experiments.compare.users.measures import MEAN, TAIL, Measure
-from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.requests import Group, Requests, merged, percentiles
-from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.measure.users.requests import Requests, percentiles
 
 # One side's late answers match the other's failures only on average, as two Poisson counts do. So their number may be
 # higher by this many standard deviations.
 DEVIATIONS = 3
-
-
-def undisturbed_requests(table: Table, groups: Sequence[Group], spans: Sequence[Span]) -> Requests:
-    """The requests that were due in some spans without a fault, except those that the next fault found open."""
-    parts = []
-    for span in spans:
-        for group in groups:
-            requests = table.requests[group].due_in(span)
-            is_last = span.end_ns >= table.span.end_ns
-            parts.append(requests if is_last else requests.where(requests.ended_ns <= span.end_ns))
-    return merged(parts)
 
 
 def answered_ms(measure: Measure, requests: Requests, *, up_to_ms: float = inf) -> float | None:

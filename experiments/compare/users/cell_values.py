@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import product
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.compare.users.answered_latency import answered_ms, undisturbed_requests
+from splitbrain.experiments.compare.users.answered_latency import answered_ms
 from splitbrain.experiments.compare.users.final_outages import final_outage_ms, has_long_recovered
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
@@ -21,6 +21,7 @@ from splitbrain.experiments.compare.users.measures import (
     REFUSED,
     STALE,
     TAIL,
+    TAIL_REQUESTS,
     Measure,
 )
 from splitbrain.experiments.compare.users.periods import Period
@@ -29,8 +30,6 @@ from splitbrain.experiments.measure.users.requests import Group, Requests, merge
 from splitbrain.experiments.measure.users.table import Table, WindowCell
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import DELIVERY
-
-TAIL_REQUESTS = 100  # a p99 needs at least this many requests
 
 
 class UserGroup(NamedTuple):
@@ -116,23 +115,18 @@ class RunValues:
         return self._table_of(cell.crowd).is_lower_bound(self.groups(cell.crowd)) and bool(self.value(cell))
 
     def requests(self, cell: Cell) -> Requests:
-        """The requests behind a cell's latency. The run must have some of the cell's users."""
-        groups, spans = self.groups(cell.crowd), self.spans(cell.period)
-        if cell.measure is MEAN:
-            return undisturbed_requests(self.table, groups, spans)
-        return merged([self.table.requests[group].due_in(span) for group, span in product(groups, spans)])
+        """The requests that were due in a cell. The run must have some of the cell's users."""
+        parts = []
+        for group, span in product(self.groups(cell.crowd), self.spans(cell.period)):
+            requests = self.table.requests[group].due_in(span)
+            if cell.measure is MEAN and span.end_ns < self.table.span.end_ns:  # not those that a fault found open
+                requests = requests.where(requests.ended_ns <= span.end_ns)
+            parts.append(requests)
+        return merged(parts)
 
     def has_long_recovered(self, cell: Cell) -> bool:
         """Whether a cell's users were served at the end of its period."""
         return has_long_recovered(self._table_of(cell.crowd), self.groups(cell.crowd), self.spans(cell.period)[-1])
-
-    def waited_ms(self, cell: Cell) -> float:
-        """How long a cell's requests waited, all together; never 0."""
-        total_ns = 1  # so that a caller can divide by it
-        for group, span in product(self.groups(cell.crowd), self.spans(cell.period)):
-            requests = self.table.requests[group].due_in(span)
-            total_ns += int((requests.ended_ns - requests.due_ns) @ requests.sizes)
-        return total_ns / 1e6
 
     def _table_of(self, crowd: Crowd) -> Table:
         return self._delivery_table if crowd[0].is_delivery else self._request_table

@@ -12,8 +12,11 @@ from splitbrain.experiments.compare.users.measures import (
     FAILED,
     FAILOVER,
     LATENCIES,
+    LEAST_REQUESTS,
     MEAN,
     REFUSED,
+    TAIL,
+    TAIL_REQUESTS,
     Measure,
 )
 from splitbrain.experiments.compare.users.periods import period_without_faults, periods_of
@@ -85,8 +88,13 @@ class Cells:
         return [run.value(cell) if run else None for run in self._in_period(cell, runs)]
 
     def judged_values(self, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
-        """The `values` that are tested, which are finite."""
-        return self.answered_latencies_ms(cell, runs) if self.counts_only_answers(cell) else self.values(cell, runs)
+        """The `values` that are tested, which are finite. A latency of too few answers is None."""
+        if not self.counts_only_answers(cell):
+            return self.values(cell, runs)
+        least = TAIL_REQUESTS if cell.measure is TAIL else LEAST_REQUESTS
+        answers = (run.totals(cell).answered if run else 0 for run in self._in_period(cell, runs))
+        latencies_ms = self.answered_latencies_ms(cell, runs)
+        return [latency_ms if count >= least else None for latency_ms, count in zip(latencies_ms, answers, strict=True)]
 
     def counts_only_answers(self, cell: Cell) -> bool:
         """Whether a cell is a mean latency, or a percentile that the unanswered requests of some run would hide."""
@@ -100,14 +108,14 @@ class Cells:
         """Each run's latency of only the requests that got an answer, and within `up_to_ms`."""
         latencies_ms: list[float | None] = []
         for run in self._in_period(cell, runs):
-            if run and run.value(cell) is not None:
+            if run and run.groups(cell.crowd):
                 latencies_ms.append(answered_ms(cell.measure, run.requests(cell), up_to_ms=up_to_ms))
             else:
                 latencies_ms.append(None)
         return latencies_ms
 
     def requests(self, cell: Cell, runs: Sequence[StoredRun]) -> Requests:
-        """The requests behind a cell's latency, in all these runs together. Some run must have a value."""
+        """The requests that were due in a cell, in all these runs together. Some run must have a value."""
         return merged([run.requests(cell) for run in self._with_users(cell, runs)])
 
     def spread(self, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
@@ -137,10 +145,6 @@ class Cells:
     def stale_reads(self, cell: Cell, runs: Sequence[StoredRun]) -> list[int | None]:
         """Each run's number of them, if it has the cell's period."""
         return [run.totals(cell).stale_reads if run else None for run in self._in_period(cell, runs)]
-
-    def waited_ms(self, cell: Cell, run: StoredRun) -> float:
-        """How long the requests of a run that has the cell waited, all together; never 0."""
-        return self._by_run_id[run.origin.run].waited_ms(cell)
 
     def _in_period(self, cell: Cell, runs: Sequence[StoredRun]) -> list[RunValues | None]:
         """The values of each run; None for one that lacks a table of users, or the cell's period."""

@@ -13,6 +13,8 @@ moved: with levels of 1 and 2 on one side, and 5 and 7 on the other, it is 3.
 4. With fewer than five seeds, the first of these alone is above ALPHA. `_lesser_certainty` then decides between
    probable, possible and no change.
 5. A probable change is sure after all if it harms every run of one side, and no run of the other.
+
+A large change in only some of the seeds is left to `few_seeds.py`.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -32,7 +34,6 @@ from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
     FINAL_OUTAGE,
     HUGE,
-    INCLUDED_IN,
     LARGE,
     MEAN,
     NOTABLE,
@@ -42,12 +43,11 @@ from splitbrain.experiments.compare.users.measures import (
     TAIL,
 )
 from splitbrain.experiments.compare.users.noise import Noise, gap_of
-from splitbrain.experiments.compare.users.samples import Sample
+from splitbrain.experiments.compare.users.samples import Sample, of_all_users
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.define.plan.programs import is_real_time
 
 ALPHA = 0.003  # the chance of a false alarm in each family; five seeds can reach 0.002
-PRECISE_FACTOR = 2  # a change that rests on that p-value must be this many times the least one that matters
 
 
 class TestedChange(NamedTuple):
@@ -71,6 +71,7 @@ class CellTests:
         self, samples: Mapping[Cell, Sample], cells: Cells, matched: Matched, *, pairs: int, is_table: bool
     ) -> None:
         self._samples = samples
+        self._of_all_users = {sample.cell for sample in of_all_users(samples)}
         self._cells = cells
         self._matched = matched
         self._is_controlled = matched.is_controlled
@@ -83,10 +84,6 @@ class CellTests:
         # Faults at other times meet other requests and timers, so even equal designs differ in some short window.
         self._has_noisy_windows = (is_table and self._seeds < FEWEST) or has_unequal_times(matched)
 
-    def matters(self, sample: Sample) -> bool:
-        """Whether a change is large enough to be tested."""
-        return matters(sample, self._cells, self._matched, has_noisy_windows=self._has_noisy_windows)
-
     def changes_in(self, family: Sequence[Sample]) -> Iterator[TestedChange]:
         """The samples of a family whose change is at least possible."""
         noise = Noise((sample.levels for sample in family), is_controlled=self._is_controlled, least=NOTABLE)
@@ -98,7 +95,7 @@ class CellTests:
                 change = self._test_final_outage(sample)
             elif self._is_new_staleness(sample):  # it counts like a failed check
                 change = TestedChange(sample, Certainty.SURE, chance=1.0)
-            elif self.matters(sample):
+            elif matters(sample, self._cells, self._matched):
                 change = self._test_against_noise(sample, noise, test_count)
             if change:
                 yield change
@@ -142,7 +139,7 @@ class CellTests:
 
         if measure is MEAN and self._seeds < FEWEST:  # one slow request can make it
             return at_most_possible
-        if self._stands_apart(sample, noise, is_precise=is_precise):
+        if self._stands_apart(sample, noise):
             return Certainty.PROBABLE
         if not self._is_controlled:  # even equal sides differ, so only a huge change is more than possible
             is_huge = sample.covers_all_time and size >= HUGE
@@ -153,26 +150,11 @@ class CellTests:
             return Certainty.PROBABLE
         if not sample.covers_all_time:  # the tests below have no correction, and windows are many
             return None
-        # The least change of the mean is a quarter, which is large enough by itself.
-        least = measure.least if measure is MEAN else PRECISE_FACTOR * measure.least
-        if is_precise and size >= least:
+        if is_precise:
             return Certainty.PROBABLE
-        return self._sign_test(sample)
+        return Certainty.POSSIBLE if size >= NOTABLE else None
 
-    def _sign_test(self, sample: Sample) -> Certainty | None:
-        """The certainty of a change by the seeds that moved far, if all of them moved one way.
-
-        Changes of very different sizes don't weaken this test. It confirms no measure that includes others, since a
-        gain in some seeds must not outweigh a loss in all. Seven seeds are enough for one pair: 0.5 ** 7 is below 0.01.
-        """
-        moves = [b - a for a, b in zip(sample.levels.a, sample.levels.b, strict=True) if abs(b - a) >= NOTABLE]
-        if any(move * sample.change < 0 for move in moves):
-            return None
-        if 0.5 ** len(moves) <= self._probable_p and sample.measure not in INCLUDED_IN.values():
-            return Certainty.PROBABLE
-        return Certainty.POSSIBLE if abs(sample.change) >= NOTABLE else None
-
-    def _stands_apart(self, sample: Sample, noise: Noise, *, is_precise: bool) -> bool:
+    def _stands_apart(self, sample: Sample, noise: Noise) -> bool:
         """Whether the gap between the sides' whole runs is wider than their ranges together, and than any noise."""
         if self._seeds < FEWEST or not sample.cell.period.is_whole_run or self._has_noisy_windows:
             return False
@@ -180,9 +162,7 @@ class CellTests:
         ranges = sum(max(side) - min(side) for side in (sample.levels.a, sample.levels.b))
         if gap <= ranges or noise.chance(gap) > self._alpha:
             return False
-        if self._needs_large_gap:
-            return gap >= LARGE
-        return gap >= NOTABLE or (is_precise and gap >= PRECISE_FACTOR * sample.measure.least)
+        return gap >= (LARGE if self._needs_large_gap else NOTABLE)
 
     def _harms_only_one_side(self, sample: Sample) -> bool:
         """Whether the same seeds harm many requests in every run of one side, and none on the other."""
@@ -203,12 +183,7 @@ class CellTests:
     def _is_new_staleness(self, sample: Sample) -> bool:
         """Whether only one side has stale reads, in the whole run of a function in all regions."""
         cell = sample.cell
-        if cell.measure is not STALE or not cell.period.is_whole_run or not _is_on_one_side(sample):
-            return False
-        in_all_regions = [
-            users for users in self._cells.smallest_groups(STALE) if users.activity == cell.crowd[0].activity
-        ]
-        if len(cell.crowd) != len(in_all_regions):
+        if cell.measure is not STALE or cell not in self._of_all_users:
             return False
         a, b = self._cells.stale_reads(cell, self._matched.a), self._cells.stale_reads(cell, self._matched.b)
         return is_new_staleness(self._matched, a, b, shares=(*sample.values.a, *sample.values.b))
@@ -217,13 +192,9 @@ class CellTests:
         """None unless one side has long recovered, and the other never."""
         matched = self._matched
         better_runs = matched.a if sample.change > 0 else matched.b
-        if not _is_on_one_side(sample) or not self._cells.have_long_recovered(sample.cell, better_runs):
+        is_on_one_side = any(sample.values.a) != any(sample.values.b)
+        if not is_on_one_side or not self._cells.have_long_recovered(sample.cell, better_runs):
             return None
         a_ms, b_ms = self._cells.values(sample.cell, matched.a), self._cells.values(sample.cell, matched.b)
         certainty, chance = certainty_of_outages(matched, a_ms, b_ms, alpha=self._alpha_of_checks)
         return TestedChange(sample, certainty, chance)
-
-
-def _is_on_one_side(sample: Sample) -> bool:
-    """Whether exactly one of the two sides has a value above 0."""
-    return any(sample.values.a) != any(sample.values.b)

@@ -9,7 +9,9 @@ from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
     FAILOVER,
     LATENCIES,
+    LEAST_REQUESTS,
     MEAN,
+    NOTABLE,
     OUTCOMES,
     SERVED,
     STALE,
@@ -17,27 +19,19 @@ from splitbrain.experiments.compare.users.measures import (
 )
 from splitbrain.experiments.compare.users.samples import Sample
 
-LEAST_IN_WINDOW = 0.5  # levels, in a single window; see `Measure.least` for longer periods
-LEAST_WAIT_MS = 2  # the change of a percentile in a single window, unless it nearly doubles
-NEARLY_DOUBLE = 0.8  # such a rise, as a share of the shorter wait
 LEAST_DOWNTIME_MS = 100
 LEAST_FAILOVER_MS = 300
-SPLIT_VOTES = 3  # the factor by which chance may lengthen one election of many
 LEAST_ERRORS = 3  # the standard errors by which a share must change
 # The numbers of requests are those in all runs of a side together.
-LEAST_REQUESTS = 5  # a change must concern this many
 ENOUGH_REQUESTS = 30  # for a change of up to one level; one of two levels needs half as many
 ENOUGH_FOR_TAIL = 300  # the same for a p99
 
 
-def matters(sample: Sample, cells: Cells, matched: Matched, *, has_noisy_windows: bool) -> bool:
-    """Whether a sample's change is worth a test. It needs a least size in levels, and then has a rule for its measure.
-
-    Args:
-        has_noisy_windows: even equal designs differ in short windows.
-    """
+def matters(sample: Sample, cells: Cells, matched: Matched) -> bool:
+    """Whether a change is worth a test. It needs a least size in levels, and then has a rule for its measure."""
     cell, measure = sample.cell, sample.measure
-    if abs(sample.change) < (LEAST_IN_WINDOW if _is_single_window(sample) else measure.least):
+    is_single_window = not cell.period.is_joined and not sample.covers_all_time
+    if abs(sample.change) < (NOTABLE if is_single_window else measure.least):
         return False
 
     low, high = sorted((fmean(sample.values.a), fmean(sample.values.b)))
@@ -45,8 +39,7 @@ def matters(sample: Sample, cells: Cells, matched: Matched, *, has_noisy_windows
     is_closed_loop = cells.is_closed_loop(cell.crowd[0])
 
     if measure is FAILOVER:
-        may_be_split_votes = has_noisy_windows and high < SPLIT_VOTES * low
-        return high - low >= LEAST_FAILOVER_MS and not may_be_split_votes
+        return high - low >= LEAST_FAILOVER_MS
     if measure is DOWNTIME:
         concerned_requests = more_requests * (high - low) / 1_000 / cell.period.seconds
         return high - low >= LEAST_DOWNTIME_MS and (is_closed_loop or concerned_requests >= LEAST_REQUESTS)
@@ -55,14 +48,9 @@ def matters(sample: Sample, cells: Cells, matched: Matched, *, has_noisy_windows
     if measure in (SERVED, *OUTCOMES, STALE):
         return _shares_differ(low, high, fewer_requests)
     if measure in (*LATENCIES, MEAN):
-        is_tiny = _is_single_window(sample) and high - low < min(LEAST_WAIT_MS, NEARLY_DOUBLE * low)
-        return not is_tiny and _has_enough_requests(sample, fewer_requests)
+        return _has_enough_requests(sample, fewer_requests)
     # This is the throughput, where few requests on one side are the very change.
     return _has_enough_requests(sample, more_requests)
-
-
-def _is_single_window(sample: Sample) -> bool:
-    return not sample.cell.period.is_joined and not sample.covers_all_time
 
 
 def _shares_differ(low: float, high: float, requests: int) -> bool:

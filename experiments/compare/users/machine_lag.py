@@ -36,6 +36,7 @@ from splitbrain.experiments.compare.users.measures import (
 from splitbrain.experiments.compare.users.user_changes import CellChange
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.users.requests import Requests
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.lag import (
@@ -147,8 +148,13 @@ class CellLag:
         if lag.hides_answers or (lag.is_large and cell.measure in (STALE, FAILOVER)):
             return None
         if cell.measure is THROUGHPUT:  # by Little's law, it grows by the factor by which the waits shrink
-            return value * self._cells.waited_ms(cell, run) / self._best.waited_ms(cell, run)
+            return value * _waited_ns(self._cells.requests(cell, [run])) / _waited_ns(self._best.requests(cell, [run]))
         return value
+
+
+def _waited_ns(requests: Requests) -> int:
+    """How long some requests waited, all together; never 0."""
+    return max(1, int((requests.ended_ns - requests.due_ns) @ requests.sizes))
 
 
 def unknown_changes(

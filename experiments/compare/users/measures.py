@@ -18,6 +18,8 @@ from typing import NamedTuple
 from splitbrain.experiments.measure.metric_titles import short_value
 
 NOTABLE, LARGE, HUGE = 0.5, 1.0, 5.0  # sizes of a change, in levels
+LEAST_REQUESTS = 5  # a change must concern this many
+TAIL_REQUESTS = 100  # a p99 needs this many
 
 
 class Measure(NamedTuple):

@@ -6,6 +6,7 @@ joined windows are few, and are corrected apart from the others, so that many fa
 """
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 from itertools import product
 from typing import NamedTuple
 
@@ -14,6 +15,7 @@ from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.certainty import CellTests, TestedChange
 from splitbrain.experiments.compare.users.few_seeds import changes_in_few_seeds
+from splitbrain.experiments.compare.users.least_changes import matters
 from splitbrain.experiments.compare.users.measures import INCLUDED_IN, LARGE, MEASURES, MEDIAN, Measure
 from splitbrain.experiments.compare.users.samples import Sample, samples_of
 from splitbrain.experiments.compare.users.undecided import undecided_measures
@@ -50,7 +52,9 @@ def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: boo
         if cell not in changes or _weight(changes[cell]) < _weight(change):
             changes[cell] = change
     changes = {cell: change for cell, change in changes.items() if not _is_contradicted(cell, change, of_means)}
-    return SideChanges(changes, undecided_measures(samples, changes, cells, matters=tests.matters))
+    return SideChanges(
+        changes, undecided_measures(samples, changes, cells, matters=partial(matters, cells=cells, matched=matched))
+    )
 
 
 def _weight(change: CellChange) -> tuple[bool, Certainty]:

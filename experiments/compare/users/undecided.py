@@ -59,9 +59,7 @@ def undecided_measures(
 def _moved_without_change(samples: Mapping[Cell, Sample], changes: Mapping[Cell, CellChange]) -> Iterator[Sample]:
     """The whole runs whose mean moved for some users, in a measure and direction that no change has."""
     found = {(cell.measure, change.word) for cell, change in changes.items()}
-    covered_by_others = {ANSWERED, FAILED, FINAL_OUTAGE}
-    if any(cell.measure is THROUGHPUT for cell in changes):
-        covered_by_others |= {MEDIAN, MEAN}
+    covered_by_others = (ANSWERED, FAILED, FINAL_OUTAGE)
     for sample in samples.values():
         if not sample.covers_all_time or sample.measure in covered_by_others:
             continue

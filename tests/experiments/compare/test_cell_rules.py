@@ -16,7 +16,7 @@ from splitbrain.experiments.compare.users.certainty import CellTests
 from splitbrain.experiments.compare.users.crowds import alike_crowds, crowd_title
 from splitbrain.experiments.compare.users.lateness import with_shared_limits
 from splitbrain.experiments.compare.users.least_changes import matters
-from splitbrain.experiments.compare.users.machine_lag import CellLag, unknown_changes
+from splitbrain.experiments.compare.users.machine_lag import CellLag, _waited_ns, unknown_changes
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
     DOWNTIME,
@@ -69,8 +69,6 @@ def counting(matched, a, b):
         (MEDIAN, WHOLE, (100, 140, 30, 99), (100, 140, 29, 99)),
         (MEDIAN, WHOLE, (1, 100, 5, 99), (1, 100, 4, 99)),
         (MEDIAN, WINDOW, (100, 124, 99, 99), (100, 121, 99, 99)),
-        (MEDIAN, WINDOW, (5, 7, 99, 99), (5, 6.9, 99, 99)),
-        (MEDIAN, WINDOW, (1, 1.9, 99, 99), (1, 1.7, 99, 99)),
         (TAIL, WHOLE, (100, 200, 300, 999), (100, 200, 299, 999)),
         (THROUGHPUT, WHOLE, (100, 80, 1, 30), (100, 80, 1, 29)),
         (FAILOVER, WHOLE, (1_000, 1_300, 0, 0), (1_000, 1_299, 0, 0)),
@@ -84,13 +82,7 @@ def test_a_change_matters_from_a_size_and_a_number_of_requests_on(measure, perio
     matched = sides(1)
     for (a, b, *requests), expected in ((enough, True), (too_little, False)):
         for change in (sample(measure, [a], [b], period), sample(measure, [b], [a], period)):
-            assert matters(change, counting(matched, *requests), matched, has_noisy_windows=False) is expected
-
-
-@pytest.mark.parametrize(("side_ms", "expected"), [(2_999, False), (3_000, True)])
-def test_with_noisy_windows_a_failover_must_take_thrice_as_long(side_ms, expected):
-    matched, change = sides(1), sample(FAILOVER, [1_000], [side_ms])
-    assert matters(change, counting(matched, 0, 0), matched, has_noisy_windows=True) is expected
+            assert matters(change, counting(matched, *requests), matched) is expected
 
 
 @pytest.mark.parametrize(
@@ -111,9 +103,8 @@ def test_with_noisy_windows_a_failover_must_take_thrice_as_long(side_ms, expecte
         (sample(MEDIAN, [10], [80], paired=False), {}, PROBABLE),  # five levels
         (sample(MEDIAN, [10, 11, 12], [18, 17, 19], paired=False), {}, PROBABLE),  # they stand apart
         (sample(MEDIAN, [10, 11, 12], [17, 16, 18], paired=False), {}, None),
-        (sample(MEDIAN, [10] * 8, [10, 13, 13, 13, 13, 13, 13, 9_000]), {}, PROBABLE),  # seven signs
+        (sample(MEDIAN, [10] * 3, [10.7, 10.71, 10.75]), {}, PROBABLE),  # the t test reaches 1%
         (sample(MEDIAN, [10] * 8, [10, 10, 13, 13, 13, 13, 13, 9_000]), {}, POSSIBLE),
-        (sample(MEDIAN, [10] * 8, [7, 13, 13, 13, 13, 13, 13, 9_000]), {}, None),
         (sample(ANSWERED, [1] * 3, [0.8] * 3), {}, SURE),  # only one side is harmed
         (sample(ANSWERED, [0.99] * 3, [0.8] * 3), {}, PROBABLE),
         (sample(ANSWERED, [1] * 3, [0.98, 0.979, 0.981]), {}, PROBABLE),  # 20 requests in a run
@@ -177,7 +168,7 @@ def test_the_values_of_a_run():
     tail = Cell(TAIL, (USERS,), cells.whole_run)
     assert cells.values(tail, matched.b) == [inf]
     assert cells.request_count(tail, [*matched.a, *matched.b]) == 4_000
-    assert cells.waited_ms(tail, matched.b[0]) == pytest.approx(1_970 * 5 + 30 * 70)
+    assert _waited_ns(cells.requests(tail, matched.b)) == (1_970 * 5 + 30 * 70) * MS
     assert cells.values(Cell(MEAN, (USERS,), cells.calm_period), matched.a) == [5]
 
 

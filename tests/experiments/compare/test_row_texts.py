@@ -2,10 +2,12 @@
 
 import pytest
 from msgspec.structs import replace
+from support.stores.compared_runs import compared
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.output.texts import facts
+from splitbrain.experiments.compare.output.usual_numbers import _change_text
 from splitbrain.experiments.compare.sides.pairing import Side
 from splitbrain.experiments.compare.sides.parameters import Difference
 from splitbrain.experiments.measure.over_seeds import UNDER, OverSeeds
@@ -154,3 +156,17 @@ def test_the_json_has_released_titles_named_spreads_and_the_verdicts_of_checks()
     assert [side["title"] for side in document["sides"]] == ["first", "second"]
     assert document["metrics"][0]["spread_a"]["high"] == 19
     assert document["verdicts"] == {"safe": {"a": True, "b": False}}
+
+
+@pytest.mark.parametrize(
+    ("side", "text"),
+    [
+        ([50, 150, 60, 170, 80], "-20.0%, may be chance"),
+        ([80, 81, 79, 80, 82], "-20.0%"),
+        ([101, 99, 102, 98, 101], ""),
+        ([80], "-20.0%"),  # a line below says that one seed can't show the noise
+    ],
+)
+def test_a_change_that_the_seeds_cannot_tell_from_chance_is_marked_or_left_out(side, text):
+    (row,) = compared("latency_p99_ms", [100] * len(side), side).shown
+    assert _change_text(row) == text

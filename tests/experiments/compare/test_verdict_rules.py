@@ -129,11 +129,10 @@ def test_lag_is_the_gravest_doubt_but_only_on_its_own_side():
     assert doubt_of(comparison, with_seeds=False) == ""
 
 
-def section(measure, a, b, certainty=SURE, *, when="", seconds=10, share=1, answered=None):
+def section(measure, a, b, certainty=SURE, *, when="", seconds=10, share=1):
     change = CellChange(measure.level(b) - measure.level(a), certainty, 0, True)
     spreads = (over_seeds([a]), over_seeds([b]))
-    quoted = (spreads[0], over_seeds([b if answered is None else answered]))
-    row = UserRow("all users", share, spreads, (None, change), quoted, (None, None))
+    row = UserRow("all users", share, spreads, (None, change), spreads, (None, None))
     return Section(measure, when, f"during={when}" if when else "", seconds, not when, False, (row,), measure.title)
 
 
@@ -144,11 +143,7 @@ def with_users(*sections, **more):
 @pytest.mark.parametrize(
     ("sections", "expected"),
     [
-        ([section(TAIL, 1, 9), section(MEAN, 1, 9)], [(TAIL, "")]),
         ([section(TAIL, 9, 1), section(MEAN, 1, 9)], [(TAIL, ""), (MEAN, "")]),
-        ([section(TAIL, 1, 9, POSSIBLE), section(MEAN, 1, 9)], [(TAIL, ""), (MEAN, "")]),
-        ([section(TAIL, 1, 9, answered=1), section(ANSWERED, 1, 0.5)], [(ANSWERED, "")]),
-        ([section(TAIL, 1, 9, answered=5), section(ANSWERED, 1, 0.5)], [(ANSWERED, ""), (TAIL, "")]),
         ([section(MEDIAN, 1, 9), section(MEDIAN, 1, 2, when="kill")], [(MEDIAN, "kill")]),
         ([section(DOWNTIME, 0, 500), section(DOWNTIME, 0, 900, when="kill")], [(DOWNTIME, "")]),
         ([section(TAIL, 1, 3, when="long", seconds=30), section(TAIL, 1, 9, when="short")], [(TAIL, "long")]),
@@ -156,7 +151,7 @@ def with_users(*sections, **more):
         ([section(TAIL, 1, 9, POSSIBLE, when="maybe"), section(TAIL, 1, 3, when="sure")], [(TAIL, "sure")]),
     ],
 )
-def test_each_measure_has_its_main_change_unless_that_follows_from_another(sections, expected):
+def test_each_measure_has_its_main_change(sections, expected):
     assert [(found.measure, found.when) for found in findings_on_users(with_users(*sections), "b")] == expected
 
 

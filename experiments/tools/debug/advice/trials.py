@@ -15,7 +15,15 @@ from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.outcome import Outcome, SideVerdict, verdicts_of
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.sides.pairing import Runs
-from splitbrain.experiments.compare.users.measures import DOWNTIME, FAILOVER, FINAL_OUTAGE, OUTCOMES, SERVED, STALE
+from splitbrain.experiments.compare.users.measures import (
+    DOWNTIME,
+    FAILOVER,
+    FINAL_OUTAGE,
+    OUTCOMES,
+    SERVED,
+    STALE,
+    TAIL,
+)
 from splitbrain.experiments.results.harms.cells.design_cell import (
     DesignCell,
     whole,
@@ -73,10 +81,10 @@ class Trial(NamedTuple):
 
     @property
     def is_neutral(self) -> bool:
-        """Whether it made no clear difference. It may still help beside another, as a retry beside a fast election."""
-        if self.verdict is None or self.verdict.gains or self.objections:
+        """Whether it at most shortened the tail. It may still help beside another, as a fast election with a retry."""
+        if self.verdict is None or self.objections or self.outcome not in ("same", "undecided", "better"):
             return False
-        return self.outcome in ("same", "undecided")
+        return all(gain.measure is TAIL for gain in self.verdict.gains)
 
 
 class Advice(NamedTuple):
