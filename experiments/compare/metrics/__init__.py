@@ -5,7 +5,7 @@ Metrics
     shown_metrics.py   which of them are shown, and which count towards the verdict
     measuring.py       one metric's values on both sides, and its change
     medians.py         the values that are shown
-    ceilings.py        when less or more of a user's own metric is better
+    own_bounds.py      when less or more of a user's own metric is better
     classification.py  whether a change is better, worse or neither
     unconfirmed.py     large changes that too few seeds leave unconfirmed
     unanswered.py      latencies that look better because fewer operations were answered

@@ -7,7 +7,6 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.minority import minority_of
 from splitbrain.experiments.compare.comparison import MetricRow
-from splitbrain.experiments.compare.metrics.ceilings import better_direction
 from splitbrain.experiments.compare.metrics.classification import LEAST_SHARE, MeasuredMetric
 from splitbrain.experiments.compare.metrics.estimate import (
     Estimate,
@@ -20,6 +19,7 @@ from splitbrain.experiments.compare.metrics.estimate import (
 )
 from splitbrain.experiments.compare.metrics.medians import bounds_of, with_medians
 from splitbrain.experiments.compare.metrics.one_sided import Counts, is_new_anomaly, is_new_staleness
+from splitbrain.experiments.compare.metrics.own_bounds import better_direction
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
 from splitbrain.experiments.compare.metrics.unconfirmed import is_large
 from splitbrain.experiments.compare.sides.pairing import Matched, is_identical

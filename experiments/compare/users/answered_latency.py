@@ -27,7 +27,7 @@ def answered_ms(measure: Measure, requests: Requests, *, up_to_ms: float = inf) 
 def slowest_comparable_ms(slower: Requests, *, faster: Requests) -> float:
     """The wait beyond which the slower side's answers may be those that the faster side did not give at all.
 
-    If it has 16 more answers, those are its slowest 16 + 3 * 4. The result is infinite if it has no more answers.
+    If it has 16 more answers, those are its slowest 16 + 3 * √16. The result is infinite if it has no more answers.
     """
     further_answers = round((_share_answered(slower) - _share_answered(faster)) * int(slower.sizes.sum()))
     if further_answers <= 0:

@@ -1,12 +1,13 @@
 """The changed cells of the table of users in the form of metrics, for the key `cells` of the JSON."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from math import inf
 from operator import itemgetter
 from typing import Literal
 
 from splitbrain.experiments.compare.comparison import MetricRow, Word
 from splitbrain.experiments.compare.metrics.medians import with_medians
-from splitbrain.experiments.compare.sides.pairing import BASELINE
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import FAILOVER
@@ -14,25 +15,26 @@ from splitbrain.experiments.compare.users.user_changes import CellChange, Certai
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.results.store import StoredRun
 
 
 def cell_rows(
-    cells: Cells, changes: Mapping[str, Mapping[Cell, CellChange]], *, paired: Mapping[str, bool]
+    cells: Cells, changes: Mapping[str, Mapping[Cell, CellChange]], matched: Mapping[str, Matched]
 ) -> Iterator[MetricRow]:
-    """A row for each change, the largest first. `changes` and `paired` are by the letter of the side."""
+    """A row for each change, the largest first. `changes` and `matched` are by the letter of the side."""
     sized_rows = []
     for letter, side_changes in changes.items():
         for cell, change in side_changes.items():
             if cell.measure is not FAILOVER:  # it is about the cluster, and not about users
-                row = _cell_row(cells, letter, cell, change, is_paired=paired[letter])
+                row = _cell_row(cells, letter, cell, change, pair=matched[letter].for_performance())
                 sized_rows.append((abs(change.levels), row))
     for _, row in sorted(sized_rows, key=itemgetter(0), reverse=True):
         yield row
 
 
-def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_paired: bool) -> MetricRow:
+def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, pair: Matched) -> MetricRow:
     """The row of one change. Its values are left empty at first, and `with_medians` fills them in."""
-    a, b = _spread(cells, cell, BASELINE), _spread(cells, cell, letter)
+    a, b = (_spread(cells, cell, cells.sides[side], pair) for side in (BASELINE, letter))
     measure, (users,), period = cell
     metric = metric_definition(measure.metric)
     better: Literal["lower", "higher"] = "lower" if measure.level(1) > measure.level(0) else "higher"
@@ -55,7 +57,7 @@ def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_p
         ratio=None,
         low=None,
         high=None,
-        pairs=min(a.known, b.known) if is_paired else 0,
+        pairs=min(a.known, b.known) if pair.paired else 0,
         runs_a=a.known,
         runs_b=b.known,
         seeds_a=a.known,
@@ -71,7 +73,8 @@ def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, is_p
     return with_medians(row, a, b)
 
 
-def _spread(cells: Cells, cell: Cell, letter: str) -> OverSeeds:
-    spread = over_seeds(cells.judged_values(cell, cells.sides[letter]))
+def _spread(cells: Cells, cell: Cell, runs: Sequence[StoredRun], pair: Matched) -> OverSeeds:
+    """A run that was left out of the test may still have an infinite latency, which JSON can't hold."""
+    spread = over_seeds([None if value == inf else value for value in cells.judged_values(cell, runs, pair)])
     assert spread  # a cell without a value is not tested
     return spread

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from math import inf
 
+from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.answered_latency import answered_ms
 from splitbrain.experiments.compare.users.cell_values import Cell, Crowd, RunValues, UserGroup
 from splitbrain.experiments.compare.users.measures import (
@@ -87,20 +88,18 @@ class Cells:
             return [None] * len(runs)  # in a closed loop, the throughput shows the lack of answers
         return [run.value(cell) if run else None for run in self._in_period(cell, runs)]
 
-    def judged_values(self, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
-        """The `values` that are tested, which are finite. A latency of too few answers is None."""
-        if not self.counts_only_answers(cell):
+    def judged_values(self, cell: Cell, runs: Sequence[StoredRun], pair: Matched) -> list[float | None]:
+        """The finite values that are tested, for some runs of a pair of sides. A latency of too few answers is None."""
+        if not self.counts_only_answers(cell, pair):
             return self.values(cell, runs)
         least = TAIL_REQUESTS if cell.measure is TAIL else LEAST_REQUESTS
         answers = (run.totals(cell).answered if run else 0 for run in self._in_period(cell, runs))
         latencies_ms = self.answered_latencies_ms(cell, runs)
         return [latency_ms if count >= least else None for latency_ms, count in zip(latencies_ms, answers, strict=True)]
 
-    def counts_only_answers(self, cell: Cell) -> bool:
+    def counts_only_answers(self, cell: Cell, pair: Matched) -> bool:
         """Whether a cell is a mean latency, or a percentile that the unanswered requests of some run would hide."""
-        if cell.measure not in LATENCIES:
-            return cell.measure is MEAN
-        return any(run.value(cell) == inf for run in self._by_run_id.values() if run.spans(cell.period))
+        return cell.measure is MEAN or (cell.measure in LATENCIES and inf in self.values(cell, (*pair.a, *pair.b)))
 
     def answered_latencies_ms(
         self, cell: Cell, runs: Sequence[StoredRun], *, up_to_ms: float = inf

@@ -34,6 +34,7 @@ from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
     FINAL_OUTAGE,
     HUGE,
+    INCLUDED_IN,
     LARGE,
     MEAN,
     NOTABLE,
@@ -150,9 +151,18 @@ class CellTests:
             return Certainty.PROBABLE
         if not sample.covers_all_time:  # the tests below have no correction, and windows are many
             return None
-        if is_precise:
+        if is_precise or self._passes_sign_test(sample):
             return Certainty.PROBABLE
         return Certainty.POSSIBLE if size >= NOTABLE else None
+
+    def _passes_sign_test(self, sample: Sample) -> bool:
+        """Whether seven seeds moved notably, and none the other way. Unlike the t test, it survives one disaster.
+
+        It confirms no measure that includes others, since a gain in some seeds must not outweigh a loss in all.
+        """
+        moves = sample.moves(at_least=NOTABLE)
+        is_one_way = all(move * sample.change > 0 for move in moves)
+        return is_one_way and 0.5 ** len(moves) <= self._probable_p and sample.measure not in INCLUDED_IN.values()
 
     def _stands_apart(self, sample: Sample, noise: Noise) -> bool:
         """Whether the gap between the sides' whole runs is wider than their ranges together, and than any noise."""

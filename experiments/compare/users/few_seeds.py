@@ -19,19 +19,12 @@ def changes_in_few_seeds(samples: Mapping[Cell, Sample]) -> Iterator[tuple[Cell,
     for sample in of_all_users(samples):
         if sample.measure is FINAL_OUTAGE:  # `final_outages.py` counts its seeds
             continue
-        moves = _moves(sample, at_least=LARGE)
+        moves = sample.moves(at_least=LARGE)
         if not moves or min(moves) < 0 < max(moves):
             continue
         certainty = Certainty.PROBABLE if len(moves) >= ENOUGH_SEEDS else Certainty.POSSIBLE
         for users in sample.cell.crowd:
             cell = sample.cell._replace(crowd=(users,))
-            own_moves = _moves(samples[cell], at_least=NOTABLE) if cell in samples else []
+            own_moves = samples[cell].moves(at_least=NOTABLE) if cell in samples else []
             if same_way := [move for move in own_moves if move * moves[0] > 0]:
                 yield cell, CellChange(fmean(same_way), certainty, chance=0.5 ** len(moves), holds_throughout=False)
-
-
-def _moves(sample: Sample, *, at_least: float) -> list[float]:
-    """The changes of the seeds that moved by so many levels; none unless the sides have the same seeds."""
-    if not sample.levels.paired:
-        return []
-    return [b - a for a, b in zip(sample.levels.a, sample.levels.b, strict=True) if abs(b - a) >= at_least]

@@ -135,13 +135,13 @@ class CellLag:
             return False
         if cell.measure is STALE and not any(self._cells.values(cell, sides.better)):
             return False
-        measured = sides.means(partial(self._cells.judged_values, cell))
-        best = sides.means(lambda runs: [self._best_value(cell, run) for run in runs])
+        measured = sides.means(partial(self._cells.judged_values, cell, pair=matched))
+        best = sides.means(lambda runs: [self._best_value(cell, run, matched) for run in runs])
         return is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag)
 
-    def _best_value(self, cell: Cell, run: StoredRun) -> float | None:
+    def _best_value(self, cell: Cell, run: StoredRun, matched: Matched) -> float | None:
         """None if the run has no value, or if its lag has an unknown effect on it."""
-        (value,) = self._best.judged_values(cell, [run])
+        (value,) = self._best.judged_values(cell, [run], matched)
         if value is None or run.summary is None or cell.measure in (*LATENCIES, MEAN):
             return value
         lag = lag_of(run.summary)

@@ -43,6 +43,12 @@ class Sample(NamedTuple):
         """Whether it covers all the time in which its measure is judged."""
         return self.cell.period.is_whole_run or self.measure is MEAN
 
+    def moves(self, *, at_least: float) -> list[float]:
+        """The changes of the seeds that moved by so many levels; none unless the sides have the same seeds."""
+        if not self.levels.paired:
+            return []
+        return [b - a for a, b in zip(self.levels.a, self.levels.b, strict=True) if abs(b - a) >= at_least]
+
 
 def samples_of(cells: Cells, matched: Matched) -> dict[Cell, Sample]:
     """A sample of each measure, for each of its crowds in each of its periods, if both sides have a value there."""
@@ -51,8 +57,9 @@ def samples_of(cells: Cells, matched: Matched) -> dict[Cell, Sample]:
     for measure in MEASURES:
         for crowd, period in product(_crowds(cells, measure), _periods(cells, measure)):
             cell = Cell(measure, crowd, period)
-            sample = _sample(cell, by_seed, cells.judged_values(cell, matched.a), cells.judged_values(cell, matched.b))
-            if sample and sample.change and cells.counts_only_answers(cell):
+            a, b = (cells.judged_values(cell, runs, matched) for runs in (matched.a, matched.b))
+            sample = _sample(cell, by_seed, a, b)
+            if sample and sample.change and cells.counts_only_answers(cell, matched):
                 sample = _without_further_answers(sample, cells, matched, by_seed)
             if sample:
                 samples[cell] = sample
@@ -75,10 +82,8 @@ def _without_further_answers(sample: Sample, cells: Cells, matched: Matched, by_
     limit_ms = slowest_comparable_ms(cells.requests(cell, slower), faster=cells.requests(cell, faster))
     if limit_ms == inf:
         return sample
-    slower_ms, faster_ms = (
-        cells.answered_latencies_ms(cell, slower, up_to_ms=limit_ms),
-        cells.judged_values(cell, faster),
-    )
+    slower_ms = cells.answered_latencies_ms(cell, slower, up_to_ms=limit_ms)
+    faster_ms = cells.answered_latencies_ms(cell, faster)
     a_ms, b_ms = (faster_ms, slower_ms) if sample.change > 0 else (slower_ms, faster_ms)
     comparable = _sample(cell, by_seed, a_ms, b_ms)
     if comparable is None or comparable.change * sample.change <= 0:

@@ -65,7 +65,7 @@ def with_users_tested(
                 changes[letter] = found.changes
         for section in sections_of(cells, changes, batch):
             sections.append(_widened_to_all_sides(section, list(cells.sides), list(sides)))
-        rows += cell_rows(cells, changes, paired={letter: pair.paired for letter, pair in batch.items()})
+        rows += cell_rows(cells, changes, batch)
 
     return replace(
         part,

@@ -6,6 +6,7 @@ import pytest
 from support.stores.compared_runs import stored
 from support.stores.steady_users import MS, READERS, steady
 
+from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_metrics import cell_rows
 from splitbrain.experiments.compare.users.cell_values import Cell, UserGroup
 from splitbrain.experiments.compare.users.cells import Cells
@@ -35,7 +36,7 @@ def cells_of(**waits_ms):
 
 def row_of(cells, measure=MEDIAN, *, levels=1, certainty=SURE, period=None, is_paired=True):
     changes = {Cell(measure, CROWD, period or cells.whole_run): CellChange(levels, certainty, 0.02, True)}
-    (row,) = cell_rows(cells, {"b": changes}, paired={"b": is_paired})
+    (row,) = cell_rows(cells, {"b": changes}, {"b": Matched(cells.sides["a"], cells.sides["b"], is_paired, 0)})
     return row
 
 
@@ -80,7 +81,9 @@ def test_the_largest_change_of_any_side_comes_first_and_a_failover_has_no_row():
         return {Cell(measure, CROWD, cells.whole_run): CellChange(levels, SURE, 0, True) for measure, levels in sized}
 
     by_letter = {"b": changes((MEDIAN, 1), (FAILOVER, 9), (TAIL, 2)), "c": changes((MEDIAN, -3))}
-    rows = cell_rows(cells, by_letter, paired={"b": True, "c": False})
+    rows = cell_rows(
+        cells, by_letter, {letter: Matched(cells.sides["a"], cells.sides[letter], True, 0) for letter in "bc"}
+    )
     assert [(row.of, row.name.partition("[")[0], row.b, row.pairs) for row in rows] == [
         ("c", "wait_p50_ms", 2, 0),
         ("b", "wait_p99_ms", 9, 1),

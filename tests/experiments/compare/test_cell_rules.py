@@ -104,6 +104,8 @@ def test_a_change_matters_from_a_size_and_a_number_of_requests_on(measure, perio
         (sample(MEDIAN, [10, 11, 12], [18, 17, 19], paired=False), {}, PROBABLE),  # they stand apart
         (sample(MEDIAN, [10, 11, 12], [17, 16, 18], paired=False), {}, None),
         (sample(MEDIAN, [10] * 3, [10.7, 10.71, 10.75]), {}, PROBABLE),  # the t test reaches 1%
+        (sample(MEDIAN, [10] * 8, [10, 13, 13, 13, 13, 13, 13, 9_000]), {}, PROBABLE),  # seven signs
+        (sample(MEDIAN, [10] * 8, [7, 13, 13, 13, 13, 13, 13, 9_000]), {}, POSSIBLE),
         (sample(MEDIAN, [10] * 8, [10, 10, 13, 13, 13, 13, 13, 9_000]), {}, POSSIBLE),
         (sample(ANSWERED, [1] * 3, [0.8] * 3), {}, SURE),  # only one side is harmed
         (sample(ANSWERED, [0.99] * 3, [0.8] * 3), {}, PROBABLE),
@@ -163,7 +165,7 @@ def test_the_values_of_a_run():
     cells = cells_of(matched, steady(), steady(down_s=(5, 6), waits_ms=dict.fromkeys(range(30), 70)))
     values = {}
     for measure in (ANSWERED, FAILED, MEDIAN, TAIL):
-        (values[measure],) = cells.judged_values(Cell(measure, (USERS,), cells.whole_run), matched.b)
+        (values[measure],) = cells.judged_values(Cell(measure, (USERS,), cells.whole_run), matched.b, matched)
     assert values == {ANSWERED: 0.95, FAILED: 0.05, MEDIAN: 5, TAIL: 70}
     tail = Cell(TAIL, (USERS,), cells.whole_run)
     assert cells.values(tail, matched.b) == [inf]
@@ -249,3 +251,11 @@ def test_the_usual_wait_is_that_before_the_first_fault():
     run, table = stored(), steady(waits_ms=dict.fromkeys(range(500, 2_000), 1_500), faults=faults)
     (limited,) = with_shared_limits([[run]], {run.origin.run: table}).values()
     assert limited.requests[READERS].served.sum() == 500
+
+
+def test_the_failures_of_a_third_side_leave_the_measure_of_a_pair_as_it_is():
+    matched, third = sides(1), stored()
+    tables = {run.origin.run: steady() for run in (*matched.a, *matched.b)} | {third.origin.run: steady(down_s=(5, 6))}
+    cells = Cells({"a": matched.a, "b": matched.b, "c": [third]}, tables)
+    tail = Cell(TAIL, (USERS,), cells.whole_run)
+    assert [cells.counts_only_answers(tail, pair) for pair in (matched, matched._replace(b=[third]))] == [False, True]

@@ -6,7 +6,7 @@ from support.stores.compared_runs import PLAN, side
 
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
-from splitbrain.experiments.compare.metrics.ceilings import bounds_in
+from splitbrain.experiments.compare.metrics.own_bounds import bounds_in
 
 BEFORE = [40, 20, 60, 50, 30]
 
@@ -62,7 +62,8 @@ def test_a_pass_names_a_large_change_in_a_few_seeds():
         (0.5, ["backlog < 100000"], "passed"),
         (0.9, ["backlog > 1"], "failed"),
         (1.5, ["backlog > 1"], "passed"),
-        (1.5, ["backlog > 1", "backlog < 100000"], "passed"),  # neither direction is better
+        (1.5, ["backlog > 1", "backlog < 100"], "failed"),  # the nearer bound decides
+        (1.5, ["backlog > 30", "backlog < 100000"], "passed"),
         (1.5, ["elections < 5"], "passed"),
     ],
 )

@@ -28,13 +28,16 @@ class Bound(NamedTuple):
     better: Direction  # the side of it on which the metric should stay
     value: float  # in the metric's unit
 
+    def distance(self, value: float) -> float:
+        """As a share of the larger of the two, so that a value of 100 is nearer to 200 than to 10."""
+        return abs(self.value - value) / (max(abs(self.value), abs(value)) or 1)
+
 
 def better_direction(metric: str, plans: Iterable[Plan], values: Values, *, is_named: bool) -> Direction:
-    """Which way a change of a user's own metric is better; "" if neither is."""
+    """Which way a user's own metric is better; "" if neither is. Of several bounds, the nearest decides."""
     bounds = bounds_in(plans, metric)
-    directions = {bound.better for bound in bounds}
-    if is_named and len(directions) == 1:
-        return directions.pop()
+    if is_named and bounds and values.a:
+        return min(sorted(bounds), key=lambda bound: bound.distance(median(values.a))).better
     ceilings = [bound.value for bound in bounds if bound.better == "lower"]
     return "lower" if ceilings and _nears_ceiling(values, min(ceilings)) else ""
 
