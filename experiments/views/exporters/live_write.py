@@ -14,8 +14,9 @@ from splitbrain.experiments.results.meters.families import FAMILIES
 from splitbrain.experiments.results.meters.meters import Metric
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.openmetrics import END_FAMILY, Key, Series
-from splitbrain.experiments.views.exporters.receiver import STALE, Receiver, Refused, TimeSeries, Unavailable, encode
+from splitbrain.experiments.views.exporters.receiver import STALE, Receiver, TimeSeries, encode
 from splitbrain.experiments.views.exporters.remote_write import batches, series_at, slices
+from splitbrain.experiments.views.exporters.retries import Refused, Unavailable
 
 STEP_MS = 1_000
 METRICS_PER_S = 5_000  # a run with more is sampled less often, since encoding takes CPU time from its nodes

@@ -7,11 +7,11 @@ import os
 import struct
 import time
 from base64 import b64encode
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from email.utils import parsedate_to_datetime
 from functools import cache, partial
 from http import HTTPStatus
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 from urllib.parse import unquote_to_bytes, urlsplit
 
 import cramjam
@@ -21,18 +21,15 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from splitbrain.experiments.results.meters.meters import Labels
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.printable import printable
+from splitbrain.experiments.views.exporters.retries import Refused, Unavailable, retried
 
 TOKEN_VARIABLE = "PROMETHEUS_TOKEN"
 TENANT_VARIABLE = "PROMETHEUS_TENANT"
 WRITE_PATH = "/api/v1/write"
 TIMEOUT_S = 10.0
-RETRY_WAITS_S = (0.25, 1.0, 4.0)
-MAX_RETRY_AFTER_S = 60
 MAX_REPLY_CHARACTERS = 200
 STALE: float = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]
 """The NaN that ends a series. Without it, queries repeat the last value for 5 minutes."""
-
-Result = TypeVar("Result")
 
 _HEADERS = {
     "Content-Encoding": "snappy",
@@ -48,18 +45,6 @@ class TimeSeries(NamedTuple):
 
     labels: Labels  # with `__name__`, sorted by name
     samples: Sequence[tuple[int, float]]  # ms since 1970 and value, in order of time
-
-
-class Refused(BadRequest):
-    """A request was not accepted."""
-
-
-class Unavailable(Refused):
-    """The same request may succeed later."""
-
-    def __init__(self, message: str, retry_after_s: float = 0.0) -> None:
-        super().__init__(message)
-        self.retry_after_s = retry_after_s
 
 
 class TooOld(Refused):
@@ -101,7 +86,7 @@ class Receiver:
 
     def now_ms(self) -> int:
         """The time since 1970 that both this machine and the server have reached. Raises: see `write`."""
-        return _retried(self.probe_ms)
+        return retried(self.probe_ms)
 
     def probe_ms(self, timeout_s: float = TIMEOUT_S) -> int:
         """Like `now_ms`, with one attempt: a request without samples."""
@@ -114,7 +99,7 @@ class Receiver:
 
     def write(self, series: Iterable[TimeSeries]) -> None:
         """Send one request, and retry it a few times while the server is unavailable. Raises: Refused."""
-        _retried(partial(self.post, encode(series)))
+        retried(partial(self.post, encode(series)))
 
     def post(self, body: bytes, timeout_s: float = TIMEOUT_S) -> Mapping[str, str]:
         """Send an encoded request once, and return the response's headers. Raises: Refused."""
@@ -138,8 +123,7 @@ class Receiver:
             needs = f"set {TOKEN_VARIABLE} or put USER:PASSWORD@ in the URL; a tenant goes in {TENANT_VARIABLE}"
             return Refused(f"{refused}: {needs}")
         if status == HTTPStatus.TOO_MANY_REQUESTS or status >= HTTPStatus.INTERNAL_SERVER_ERROR:
-            after = response.headers.get("Retry-After", "")
-            return Unavailable(f"{refused}: {reply}", min(int(after), MAX_RETRY_AFTER_S) if after.isdecimal() else 0)
+            return Unavailable(f"{refused}: {reply}", response.headers)
         if status in (HTTPStatus.NOT_FOUND, HTTPStatus.METHOD_NOT_ALLOWED):
             flag = "start Prometheus with --web.enable-remote-write-receiver"
             return Refused(f"{refused}: {flag}; for another server, give its full URL for remote write")
@@ -151,15 +135,6 @@ class Receiver:
         if "out of order" in reply or "duplicate sample" in reply:
             return Refused(f"{refused}: {reply}; send them again, and don't let a proxy drop the label `run` or `push`")
         return Refused(f"{refused}: {reply}")
-
-
-def _retried(request: Callable[[], Result]) -> Result:
-    for wait_s in RETRY_WAITS_S:
-        try:
-            return request()
-        except Unavailable as error:
-            time.sleep(max(wait_s, error.retry_after_s))
-    return request()
 
 
 def _header_value(environment: Mapping[str, str], variable: str) -> str:

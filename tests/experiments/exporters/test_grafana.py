@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -17,6 +18,7 @@ from support.command import Said, splitbrain
 from support.outside.grafana_fake import DASHBOARD, TOKEN, FakeGrafana, serving
 
 from splitbrain.experiments.results.store import StoredRun, create, find_group, load_recording
+from splitbrain.experiments.views.exporters import retries
 from splitbrain.experiments.views.exporters.grafana.dashboard import UID_LENGTH, dashboard_uid, data_source
 from splitbrain.experiments.views.exporters.grafana.panels import PANELS, panels_of
 from splitbrain.experiments.views.exporters.grafana.server import Grafana, GrafanaError
@@ -210,6 +212,32 @@ def test_a_wrong_token_is_told_and_not_shown(store: Path) -> None:
     assert (told.code, "does not know the token" in told.err, "glsa_wrong" in told.err) == (2, True, False)
     odd = push(FakeGrafana(), store, token="two\nlines")
     assert (odd.code, "invalid characters" in odd.err, "two" in odd.err) == (2, True, False)
+
+
+@pytest.fixture
+def waits_s(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """The waits before retries, which take no time."""
+    waits_s: list[float] = []
+    monkeypatch.setattr(retries, "time", SimpleNamespace(sleep=waits_s.append))
+    return waits_s
+
+
+def test_a_request_is_repeated_while_the_server_is_busy_and_no_sooner_than_it_asks(waits_s: list[float]) -> None:
+    grafana = FakeGrafana()
+    grafana.busy = [503, 429]
+    with serving(grafana) as url:
+        assert Grafana(url, TOKEN).version() == "10.4.2"
+    assert waits_s == [0.25, 7]
+
+
+@pytest.mark.parametrize(("status", "attempts"), [(429, 4), (503, 4), (500, 1)])
+@pytest.mark.usefixtures("waits_s")
+def test_only_a_busy_server_is_asked_again_and_not_for_ever(status: int, attempts: int) -> None:
+    grafana = FakeGrafana()
+    grafana.busy = [status] * 9
+    with serving(grafana) as url, pytest.raises(GrafanaError, match=f"status {status}: .*overloaded"):
+        Grafana(url, TOKEN).version()
+    assert len(grafana.requests) == attempts
 
 
 def test_a_slow_server_is_given_up_on() -> None:

@@ -11,7 +11,7 @@ from support.waiting import PATIENCE_S
 
 from splitbrain.experiments.results.meters.meters import Metric
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.views.exporters import live_write, receiver
+from splitbrain.experiments.views.exporters import live_write, retries
 from splitbrain.experiments.views.exporters.live_write import LiveWriter
 from splitbrain.experiments.views.exporters.receiver import Receiver
 
@@ -32,7 +32,7 @@ class Scripted(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def server(monkeypatch: pytest.MonkeyPatch) -> Iterator[ThreadingHTTPServer]:
-    monkeypatch.setattr(receiver, "RETRY_WAITS_S", (0, 0))
+    monkeypatch.setattr(retries, "RETRY_WAITS_S", (0, 0))
     monkeypatch.setattr(live_write, "RETRY_WAIT_S", 0.01)
     with ThreadingHTTPServer(("127.0.0.1", 0), Scripted) as running:
         running.replies, running.requests, running.behind_s, running.awake = [], [], 0, threading.Event()

@@ -133,6 +133,7 @@ class FakeGrafana:
         self.annotations: dict[int, Any] = {}
         self.requests: list[tuple[str, str]] = []
         self.broken: list[str] = []  # requests that kept no contract
+        self.busy: list[int] = []  # the statuses with which it turns the next requests away
         self._ids = 0
 
     def state(self) -> Any:
@@ -155,6 +156,8 @@ class FakeGrafana:
         parts = urlsplit(target)
         path = parts.path.removeprefix(self.prefix)
         self.requests.append((method, path))
+        if self.busy:
+            return Answer(self.busy.pop(0), {"message": "overloaded"})
         if self.trouble == "no-grafana" or not parts.path.startswith(f"{self.prefix}/api/"):
             return Answer(404, {"message": "Not found"})
         if path != "/api/health" and headers.get("Authorization") != f"Bearer {TOKEN}":
@@ -300,6 +303,8 @@ def serving(grafana: FakeGrafana) -> Iterator[str]:
             self.send_response(status)
             if status == 301:
                 self.send_header("Location", f"/grafana{self.path}")
+            if status == 429:
+                self.send_header("Retry-After", "7")
             self.send_header("Content-Type", kind)
             self.send_header("Content-Length", str(len(text)))
             self.end_headers()
@@ -311,7 +316,7 @@ def serving(grafana: FakeGrafana) -> Iterator[str]:
             """No news."""
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     try:
         yield f"http://127.0.0.1:{server.server_address[1]}{grafana.prefix}"
     finally:

@@ -12,11 +12,14 @@ from urllib.parse import urlencode, urljoin, urlsplit
 import requests
 from grafana_api.grafana_api import GrafanaAPI, GrafanaClientError, GrafanaServerError, GrafanaUnauthorizedError
 
+from splitbrain.experiments.text.printable import printable
 from splitbrain.experiments.views.exporters.grafana.dashboard import LEAST_VERSION, Fields, folder
+from splitbrain.experiments.views.exporters.retries import Unavailable, retried
 
 TIMEOUT_S = 10.0
 MOST_ANNOTATIONS = 5000  # annotations to fetch for a run, in addition to one per fault
 CONFLICT, FORBIDDEN, NOT_FOUND, PRECONDITION = 409, 403, 404, 412
+BUSY = (429, 503)  # after another error a request may have had its effect, and a retry would double an annotation
 T = TypeVar("T")
 
 
@@ -51,6 +54,7 @@ class Grafana:
             timeout=timeout_s,
         )
         self._api.s.max_redirects = 0  # a POST would arrive as a GET, and without the token on another host
+        self._api.s.hooks["response"].append(self._raise_if_busy)
 
     def version(self) -> str:
         """The server's version, "" if it does not report one. Raises GrafanaError if it is older than LEAST_VERSION."""
@@ -174,10 +178,18 @@ class Grafana:
         except GrafanaClientError as error:
             raise self._refused(doing, error) from error
 
+    def _raise_if_busy(self, response: Any, **_: Any) -> None:
+        """A hook for each response, since the library's errors lack the header Retry-After."""
+        if response.status_code in BUSY:
+            reply = _short(printable(" ".join(response.text.split())))
+            raise Unavailable(f"{self.url} is busy: status {response.status_code}: {reply}", response.headers)
+
     def _api_call(self, call: Callable[[], T]) -> T:
-        """Make a call. Every failure except a refusal of this one request becomes a GrafanaError."""
+        """Make a call, again while the server is busy. Each failure but a refusal of it becomes a GrafanaError."""
         try:
-            return call()
+            return retried(call)
+        except Unavailable as error:
+            raise GrafanaError(f"{error}; try again later") from error
         except GrafanaUnauthorizedError as error:
             raise GrafanaError(f"{self.url} does not know the token: make one for a service account") from error
         except GrafanaServerError as error:
