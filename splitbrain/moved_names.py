@@ -479,6 +479,7 @@ PARTED: dict[str, tuple[str, ...]] = {
         "experiments.results.overview.broken",
         "compat.report",
     ),
+    "cluster.ray_fabric.coordination.placement": ("compat.placement",),
     "experiments.run.pool": ("compat.runs",),
     "experiments.run.runner": ("experiments.define.plan.actors",),
     "experiments.run.sweep": ("compat.runs",),

@@ -17,6 +17,7 @@ import msgspec
 
 from splitbrain.cluster.models.distributions import Distribution
 
+UNNAMED_REGION = "lan"  # the one region of a cluster that names none
 PROFILES = Path(__file__).parents[1] / "profiles"
 GAMMA2_MEDIAN = 1.67834699  # of a gamma variable with shape 2 and scale 1
 GAMMA2_DEVIATION = 1.41421356  # its standard deviation, sqrt 2

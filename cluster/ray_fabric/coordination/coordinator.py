@@ -85,8 +85,8 @@ class RunCoordinator:
         self._director = director
         self._folder = folder
         keys = new_keys()
-        layout = survey(setup, machines)
-        self._notes, self._machines = list(layout.notes), layout.machines
+        self._layout = layout = survey(setup, machines)
+        self._notes = list(layout.notes)
         home = Home(ray.util.get_node_ip_address(), ray.get_runtime_context().get_node_id(), apart, has_driver)
         self._inbox = Inbox(zmq.Context(), keys, layout.ip or home.ip)
         self._waker = Waker()
@@ -122,6 +122,10 @@ class RunCoordinator:
     def host_count(self) -> int:
         """How many hosts the run has."""
         return len(self._hosts)
+
+    def layout_warnings(self) -> tuple[str, ...]:
+        """What the user should know about the machines before the run begins."""
+        return self._layout.warnings
 
     def prepare(self, patience_s: float) -> None:
         """Start all hosts and connect them to each other. `patience_s`: the timeout for starting a host."""
@@ -204,7 +208,7 @@ class RunCoordinator:
             lag_p99_ns=max((ending.traffic.lag_p99_ns for ending in endings.values()), default=0),
             machine_lag_share=lag_ns / max(1, self._now_ns()),
             notes=(*self._notes, *self._losses.finish(), *self._control.restarts.notes()),
-            machines=self._machines,
+            machines=self._layout.machines,
             journals={CONDUCTOR: 0, **journals},
             stuck=tuple(ending.stuck for ending in endings.values() if ending.stuck),
             outputs=tuple(output_files(self._folder)),

@@ -2,11 +2,12 @@
 
 A host has one server or several, all of one region; clients are on hosts without servers. A region's hosts are spread
 evenly over the Ray nodes that offer the resource `region_<name>`. If none does, they are spread over all that have
-cores; Ray itself would pack them onto one machine. A run with several regions has a note about that.
+cores; Ray itself would pack them onto one machine. The run has a note about that.
 
 Real servers are processes anyway, and one relay is much faster than many. So each Ray node has one host for them.
 """
 
+import os
 from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping
 from math import ceil
@@ -19,7 +20,9 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.models.hosts import pack_hosts, region_resources
+from splitbrain.cluster.models.latency import UNNAMED_REGION
 from splitbrain.cluster.ray_fabric.socket import LOOPBACK
+from splitbrain.cluster.ray_fabric.startup.reaper import MARK
 
 SHARED_HOST = "all"
 RESOURCE_SHARE = 0.001  # amount requested of a region's resource, so that an autoscaler sees the machine in use
@@ -43,7 +46,8 @@ class Layout(NamedTuple):
     places: dict[str, HostPlacement]  # by host
     ip: str | None  # the address that all sockets bind to; None: each machine's address
     notes: tuple[str, ...] = ()
-    machines: dict[str, tuple[str, ...]] = {}  # by address: its nodes' names; empty without a cluster
+    machines: dict[str, tuple[str, ...]] = {}  # by address: its nodes' names; empty on a private Ray
+    warnings: tuple[str, ...] = ()  # for the user, before the run begins
 
 
 def survey(setup: Setup, machines: Collection[str] | None = None) -> Layout:
@@ -54,37 +58,41 @@ def survey(setup: Setup, machines: Collection[str] | None = None) -> Layout:
 
     Raises: FabricError if one of them is lost.
     """
+    if MARK in os.environ:  # as in every process of a private Ray
+        return private_layout(setup)
     alive = {node["NodeID"]: node for node in ray.nodes() if node["Alive"]}
     if not alive.keys() >= set(machines or ()):
         raise FabricError("a machine of the run has left the cluster; look at `ray status`, and run again")
     usable = {
         ray_node: node["Resources"] for ray_node, node in alive.items() if machines is None or ray_node in machines
     }
-    if len(alive) == 1:
-        return lay_out(setup, _offered(usable), ray_nodes=1, alone=True)
     addresses = {ray_node: node["NodeManagerAddress"] for ray_node, node in alive.items()}
     layout = spread(setup, usable, alone=len(set(addresses.values())) == 1)
-    return layout._replace(machines=_names_by_machine(setup, layout, addresses))
+    names = _machine_names(addresses)
+    return layout._replace(
+        machines=_nodes_by_machine(setup, layout, names), warnings=_without_cores(layout, usable, names)
+    )
 
 
-def lay_out(
-    setup: Setup, offered: set[str], *, ray_nodes: int, alone: bool, density: Mapping[str, int] | None = None
-) -> Layout:
-    """Pack the nodes into hosts, and leave the choice of machines to Ray.
+def private_layout(setup: Setup) -> Layout:
+    """The layout on a private Ray, which has no machines to choose from or to name."""
+    if setup.has_containers:
+        return Layout({SHARED_HOST: HostPlacement(tuple(range(len(setup.topology.regions))), {})}, LOOPBACK)
+    return Layout(packed_hosts(setup, set()), LOOPBACK)
+
+
+def packed_hosts(setup: Setup, offered: set[str], density: Mapping[str, int] | None = None) -> dict[str, HostPlacement]:
+    """Pack the nodes into hosts, each of which requests its region's resource if that is offered.
 
     Args:
         offered: the region resources of the cluster's nodes.
-        alone: whether all Ray nodes are on one machine; then sockets listen on the loopback only.
         density: by region, in place of the setup's.
     """
-    regions = setup.topology.regions
-    if setup.has_containers:
-        return Layout({SHARED_HOST: HostPlacement(tuple(range(len(regions))), {})}, LOOPBACK)
     places, resources = {}, region_resources(setup.topology, offered)
     for name, nodes in pack_hosts(setup.topology, density or setup.density, by_region=bool(offered)).items():
-        resource = resources[regions[nodes[0]]]
+        resource = resources[setup.topology.regions[nodes[0]]]
         places[name] = HostPlacement(nodes, {resource: RESOURCE_SHARE} if resource in offered else {})
-    return Layout(places, LOOPBACK if alone else None, _not_offered(setup, offered) if ray_nodes > 1 else ())
+    return places
 
 
 def spread(setup: Setup, machines: Resources, *, alone: bool) -> Layout:
@@ -94,10 +102,10 @@ def spread(setup: Setup, machines: Resources, *, alone: bool) -> Layout:
         places = _one_host_per_machine(setup, pools)
     else:
         density = _density_per_core(setup, pools, machines) if setup.fits_density else None
-        hosts = lay_out(setup, offered, ray_nodes=len(machines), alone=alone, density=density).places
+        hosts = packed_hosts(setup, offered, density)
         chosen = _assign(setup, [host.nodes for host in hosts.values()], pools)
         places = {name: host._replace(ray_node=chosen[host.nodes]) for name, host in hosts.items()}
-    return Layout(places, LOOPBACK if alone else None, _not_offered(setup, offered))
+    return Layout(places, LOOPBACK if alone else None, notes_on_regions(setup, offered))
 
 
 def options_of(place: HostPlacement) -> dict[str, Any]:
@@ -112,11 +120,11 @@ def _offered(machines: Resources) -> set[str]:
     return {name for resources in machines.values() for name in resources if name.startswith("region_")}
 
 
-def _not_offered(setup: Setup, offered: set[str]) -> tuple[str, ...]:
-    """A note on the regions that no machine offers. A run in one region, as of a file that names none, needs none."""
+def notes_on_regions(setup: Setup, offered: set[str]) -> tuple[str, ...]:
+    """A note on the regions that no machine offers. A file that names no region needs none."""
     wanted = dict.fromkeys(region_resources(setup.topology, offered).values())
     missing = ", ".join(resource for resource in wanted if resource not in offered)
-    if not missing or len(wanted) == 1:
+    if not missing or set(setup.topology.regions) == {UNNAMED_REGION}:
         return ()
     return (f"no Ray node offers {missing}: those regions' nodes were placed regardless of region",)
 
@@ -170,10 +178,30 @@ def _density_per_core(setup: Setup, pools: Mapping[str, tuple[str, ...]], machin
     return density
 
 
-def _names_by_machine(setup: Setup, layout: Layout, addresses: Mapping[str, str]) -> dict[str, tuple[str, ...]]:
-    """The names of the nodes on each machine. Ray nodes that share an address differ by the start of their ids."""
-    sharing, nodes = Counter(addresses.values()), defaultdict[str, list[NodeId]](list)
+def _machine_names(addresses: Mapping[str, str]) -> dict[str, str]:
+    """The name of each Ray node: its address. Ray nodes that share an address differ by the start of their ids."""
+    sharing = Counter(addresses.values())
+    return {
+        ray_node: address if sharing[address] == 1 else f"{address}/{ray_node[:6]}"
+        for ray_node, address in addresses.items()
+    }
+
+
+def _nodes_by_machine(setup: Setup, layout: Layout, names: Mapping[str, str]) -> dict[str, tuple[str, ...]]:
+    """The names of the nodes on each machine."""
+    nodes = defaultdict[str, list[NodeId]](list)
     for place in layout.places.values():
-        address = addresses[ray_node := place.ray_node or ""]
-        nodes[address if sharing[address] == 1 else f"{address}/{ray_node[:6]}"] += place.nodes
+        nodes[names[place.ray_node or ""]] += place.nodes
     return {machine: tuple(map(setup.topology.name, sorted(ids))) for machine, ids in nodes.items()}
+
+
+def _without_cores(layout: Layout, machines: Resources, names: Mapping[str, str]) -> tuple[str, ...]:
+    """A warning if nodes are placed on Ray nodes without cores, such as a head whose workers have not joined yet."""
+    used = {place.ray_node for place in layout.places.values()}
+    coreless = sorted(names[machine] for machine in machines if machine in used and not machines[machine].get("CPU"))
+    if not coreless:
+        return ()
+    return (
+        f"warning: nodes will run on {', '.join(coreless)}, where Ray has no cores; "
+        "if workers are still to join, wait until `ray status` lists them",
+    )

@@ -61,7 +61,7 @@ def lines_of(anomaly: Anomaly) -> list[str]:
 
 
 def _step_lines(steps: tuple[AnomalyStep, ...], room: int) -> list[str]:
-    from splitbrain.experiments.results.store.what_ran import UNNAMED  # lazy: most runs pass
+    from splitbrain.cluster.models.latency import UNNAMED_REGION  # lazy: most runs pass
 
     if not steps:
         return []
@@ -71,7 +71,7 @@ def _step_lines(steps: tuple[AnomalyStep, ...], room: int) -> list[str]:
         shown = tuple(steps[index] for index in sorted(kept))
     times = [_time(step.time_ns, in_seconds=shown[-1].time_ns >= SECOND_NS) for step in shown]
     time_width, place_width = max(map(len, times)), max(len(step.place) for step in shown)
-    has_places = any(step.place != UNNAMED for step in shown)
+    has_places = any(step.place != UNNAMED_REGION for step in shown)
     lines = [f"  ({len(steps) - len(shown)} other operations are not shown)"] if shown != steps else []
     most_each = (room - len(lines)) // len(shown)
     for time, step in zip(times, shown, strict=True):

@@ -12,7 +12,7 @@ from typing import NamedTuple, TypeAlias
 import msgspec
 
 from splitbrain.actors.workload import Workload, preload_of
-from splitbrain.cluster.models.latency import zones_among
+from splitbrain.cluster.models.latency import UNNAMED_REGION, zones_among
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.actors import workloads_of
@@ -33,7 +33,6 @@ MOST_LOADS = 2  # of variants, in the short form
 NAMES_WIDTH = 36
 SHORT_TOPICS = ("servers", "users", "load", "timeout")
 BESIDE_SERVERS = "users near the servers"
-UNNAMED = "lan"  # the one region of a cluster that names none
 
 
 class _Variant(NamedTuple):
@@ -44,7 +43,7 @@ class _Variant(NamedTuple):
 def what_ran(runs: Runs) -> list[str]:
     """A line with what the variants share, then a line for each with the rest, and one on a cluster's machines."""
     runs = list(runs)
-    return what_sides_ran({"": runs}) + _machines([summary for _, summary in runs if summary and summary.machines])
+    return what_sides_ran({"": runs}) + machine_lines(runs)
 
 
 def what_ran_in_short(runs: Runs, width: int) -> list[str]:
@@ -68,7 +67,7 @@ def what_ran_in_short(runs: Runs, width: int) -> list[str]:
     starts = (where, who), (in_numbers, who), (in_numbers,)
     lines = ["; ".join(filter(None, (*start, load, timeout))) for start in starts]
     line = next((line for line in lines if len(line) <= width), lines[-1])
-    return [line, *_machines([summary for _, summary in runs if summary and summary.machines])]
+    return [line, *machine_lines(runs)]
 
 
 def _range(counts: set[int], noun: str) -> str:
@@ -88,8 +87,9 @@ def what_sides_ran(sides: Mapping[str, Runs]) -> list[str]:
     return _lines(facts)
 
 
-def _machines(summaries: Sequence[Summary]) -> list[str]:
+def machine_lines(runs: Runs) -> list[str]:
     """A line with the machines of a Ray cluster that the runs used, and their nodes if all runs had the same."""
+    summaries = [summary for _, summary in runs if summary and summary.machines]
     if not summaries:
         return []
     machines = sorted({machine for summary in summaries for machine in summary.machines})
@@ -210,7 +210,7 @@ def _by_service(plan: Plan) -> dict[str, Counter[str]]:
 
 def _in_regions(amounts: Mapping[str, object]) -> str:
     """The suffix ` in a, b`, with each region's amount unless all are equal; empty if the cluster names no region."""
-    if list(amounts) == [UNNAMED]:
+    if list(amounts) == [UNNAMED_REGION]:
         return ""
     is_even = len(set(amounts.values())) == 1
     return " in " + _first_few([region if is_even else f"{region} ({amount})" for region, amount in amounts.items()])

@@ -4,7 +4,7 @@ from collections import Counter
 
 from splitbrain.experiments.results.harms.cells.words import length_text
 from splitbrain.experiments.results.overview.heads import first_leaders, head
-from splitbrain.experiments.results.store.what_ran import what_ran, what_ran_in_short
+from splitbrain.experiments.results.store.what_ran import machine_lines, what_ran, what_ran_in_short
 from splitbrain.experiments.results.survival.names import as_design
 from splitbrain.experiments.results.survival.table import Survival
 from splitbrain.experiments.text.plurals import counted
@@ -21,12 +21,12 @@ def size_text(table: Survival) -> str:
 
 
 def facts(table: Survival, width: int | None = None) -> list[str]:
-    """The servers, the users and the timeout of the designs, and how long most faults last; in short for a width."""
+    """The designs' servers, users and timeout, how long most faults last, and the machines; in short for a width."""
     designs = [(as_design(plan), None) for plan, _ in table.runs]
     lines = what_ran(designs) if width is None else what_ran_in_short(designs, width - len("; most faults last 10 s"))
     if lines and (length := _fault_length_text(table)):
         lines[0] += f"; {length}"
-    return lines
+    return lines + machine_lines(table.runs)
 
 
 def _fault_length_text(table: Survival) -> str:

@@ -54,7 +54,7 @@ from splitbrain.experiments.views.terminal.run_view import (
     replay_of,
     verdicts_table,
 )
-from splitbrain.experiments.views.terminal.screen_notes import remark_lines
+from splitbrain.experiments.views.terminal.screen_notes import cluster_note_lines, remark_lines
 from splitbrain.experiments.views.terminal.strips_view import print_strips
 
 RUNS_SHOWN = 60
@@ -89,7 +89,8 @@ def print_group(
     untested = f", {short} with a step not tested" * bool(short)
     out.print(f"{ok_count} of {total} runs ok{untested}{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
     print_untested(out, untested_in((run.plan, run.summary) for run in done))
-    print_lines(out, (Text(line, style=YELLOW) for line in remark_lines(side_by_side(done))))
+    variants = side_by_side(done)
+    print_lines(out, (Text(line, style=YELLOW) for line in (*cluster_note_lines(variants), *remark_lines(variants))))
     print_broken_of(out, done, group)
 
 

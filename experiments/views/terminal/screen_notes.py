@@ -193,6 +193,11 @@ def remark_lines(variants: ByVariant) -> list[str]:
     return _note_lines(variants, _remarks)
 
 
+def cluster_note_lines(variants: ByVariant) -> list[str]:
+    """The notes of the runs on a Ray cluster, such as that on regions without a machine."""
+    return _note_lines(variants, lambda run: _notes(run) if run.summary.machines else ())
+
+
 def _note_lines(variants: ByVariant, notes_in: Callable[[Finished], Iterable[str]]) -> list[str]:
     """The notes of each variant's first run that has any; those of its other runs mostly differ only in numbers."""
     notes = []

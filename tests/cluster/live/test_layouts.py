@@ -12,7 +12,10 @@ from support.fabrics.witnesses import Beacon
 
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.fabric import ActorSpec, FabricError
+from splitbrain.cluster.ray_fabric import fabric
 from splitbrain.cluster.ray_fabric.coordination.placement import MOST_HOSTS, options_of, spread, survey
+from splitbrain.cluster.ray_fabric.socket import LOOPBACK
+from splitbrain.cluster.ray_fabric.startup.reaper import MARK
 from splitbrain.experiments.define.plan.parameters import parameters_of
 from splitbrain.experiments.run.trial import plan_of
 
@@ -111,6 +114,44 @@ def test_a_layout_names_the_nodes_of_each_machine_and_keeps_to_the_given_ones(mo
     assert survey(setup_of({"us": 2}), {"c"}).ip is None, "the coordinator may be on another machine"
     with pytest.raises(FabricError, match="has left the cluster"):
         survey(setup, {"d"})
+
+
+def join_cluster(monkeypatch, resources_by_address):
+    nodes = [
+        {"NodeID": address, "NodeManagerAddress": address, "Alive": True, "Resources": resources}
+        for address, resources in resources_by_address.items()
+    ]
+    monkeypatch.setattr(ray, "nodes", lambda: nodes)
+
+
+@pytest.mark.parametrize("servers", [{"eu": 1, "us": 1}, {"us": 2}])
+def test_a_cluster_of_one_machine_names_it_and_the_regions_that_it_lacks(servers, monkeypatch):
+    join_cluster(monkeypatch, {"10.0.0.1": {"CPU": 2, "region_eu": 1000}})
+    layout = survey(setup_of(servers))
+    assert (layout.machines, layout.ip, layout.warnings) == ({"10.0.0.1": ("n1", "n2")}, LOOPBACK, ())
+    assert layout.notes[0].startswith("no Ray node offers region_us:")
+
+
+@pytest.mark.parametrize(("workers", "is_warned"), [({}, True), ({"10.0.0.2": {"CPU": 2}}, False)])
+def test_a_machine_without_cores_gets_a_warning_only_if_it_hosts_nodes(workers, is_warned, monkeypatch):
+    join_cluster(monkeypatch, {"10.0.0.1": {}} | workers)
+    warnings = survey(setup_of({"lan": 3})).warnings
+    assert ["on 10.0.0.1, where Ray has no cores" in line for line in warnings] == ([True] if is_warned else [])
+
+
+def test_runs_with_the_same_warning_print_it_once(monkeypatch):
+    printed = []
+    monkeypatch.setattr(fabric, "warn", printed.append)
+    monkeypatch.setattr(fabric, "_warned", set())
+    for line in ("first", "second", "first"):
+        fabric._warn_once((line,))
+    assert printed == ["first", "second"]
+
+
+def test_a_private_ray_names_no_machine_and_no_region(monkeypatch):
+    monkeypatch.setenv(MARK, "1234")
+    layout = survey(setup_of({"eu": 1, "us": 1}))
+    assert (layout.machines, layout.notes, layout.warnings) == ({}, (), ())
 
 
 def test_a_default_density_is_no_parameter_in_which_fabrics_differ():

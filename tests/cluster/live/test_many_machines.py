@@ -18,7 +18,7 @@ from support.waiting import PATIENCE_S
 
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.fabric import ActorSpec, Setup
-from splitbrain.cluster.ray_fabric.coordination.placement import lay_out
+from splitbrain.cluster.ray_fabric.coordination.placement import private_layout, spread
 from splitbrain.cluster.ray_fabric.socket import LOOPBACK
 
 ROOT = Path(__file__).parents[3]
@@ -32,7 +32,7 @@ def setup_of(regions: tuple[str, ...], servers: int, density: int = 1) -> Setup:
 
 def test_a_region_goes_to_the_nodes_that_offer_it() -> None:
     setup = setup_of(("eu", "us", "eu", "ap", "us"), servers=4)
-    layout = lay_out(setup, {"region_eu", "region_us"}, ray_nodes=3, alone=False)
+    layout = spread(setup, {"a": {"region_eu": 1}, "b": {"region_us": 1}}, alone=False)
     wanted = {name: list(place.resources) for name, place in layout.places.items()}
     assert wanted == {
         "n1": ["region_eu"],
@@ -49,7 +49,7 @@ def test_a_region_goes_to_the_nodes_that_offer_it() -> None:
 
 def test_nodes_of_two_regions_share_no_host() -> None:
     setup = setup_of(("eu", "us", "eu", "us", "eu"), servers=5, density=2)
-    layout = lay_out(setup, set(), ray_nodes=1, alone=True)
+    layout = private_layout(setup)
     assert [place.nodes for place in layout.places.values()] == [(0, 2), (4,), (1, 3)]
     assert (layout.ip, layout.notes) == (LOOPBACK, ())
 
