@@ -34,6 +34,8 @@ BUSY_SHARE = 1 / 3  # of a run's time; hosts with slow handlers make each other 
 
 NOTHING = Finish(messages=0, start_s=0.0, memory_mb=0.0, lag_p99_ns=0, notes=())
 
+_warned: set[str] = set()  # each run has its own layout, but a command prints each warning once
+
 
 def run(
     setup: Setup,
@@ -164,6 +166,7 @@ def _start_coordinator(
     try:
         hosts = result_of(coordinator.host_count.remote(), patience_s)
         patience_s += hosts * (time.monotonic() - began_s)  # each host may take as long as the coordinator did
+        _warn_once(result_of(coordinator.layout_warnings.remote(), patience_s))
         _await_stages(coordinator, coordinator.prepare.remote(patience_s), show, patience_s)
         if setup.has_containers:
             _await_stages(coordinator, coordinator.boot.remote(), show, math.inf)
@@ -182,6 +185,13 @@ def _start_coordinator(
         kill(coordinator)
         raise
     return coordinator
+
+
+def _warn_once(lines: tuple[str, ...]) -> None:
+    for line in lines:
+        if line not in _warned:
+            _warned.add(line)
+            warn(line)
 
 
 def _show_stage(setup: Setup, watch: Callable[[Progress], None], stage: str) -> None:
