@@ -1,11 +1,16 @@
-# A Ray cluster over three regions, for the launcher of Ray 2.61 or later, which needs boto3 (pip install boto3):
-#   ray up ray_config.yaml            starts the head and the workers
-#   ray exec ray_config.yaml 'splitbrain run FILE --fabric ray --address auto'
+# A Ray cluster over three regions, for the launcher of Ray 2.61 or later, which needs boto3 (pip install boto3).
+# Run these commands in the checkout, because `file_mounts` copies the current folder:
+#   ray up ray_config.yaml            starts the head, and returns; the workers join minutes later
+#   ray exec ray_config.yaml 'ray status'      lists the workers that have joined: wait for them
+#   ray exec ray_config.yaml 'splitbrain run splitbrain-checkout/FILE --fabric ray --address auto'
+#                                     a file is looked up in the head's home folder, which has the copy of the checkout
 #   ray rsync-down ray_config.yaml /home/ray/runs/ runs/     without the last slashes, rsync_exclude omits the runs
 #   ray down ray_config.yaml          ends them, and their cost
 # Each node offers a resource named after its region (a region of a latency profile), by which nodes of an experiment
 # can be placed where they belong. One provider's launcher works in one region at a time: for real distances start
 # workers elsewhere by `ray start --address HEAD:6379 --resources '{"region_eu-west-1": 1000}'`.
+# They need a copy of ~/.ray/auth_token, RAY_AUTH_MODE=token, and a private network with the others (VPC peering).
+# Ray's security group admits only ssh from outside, so add a rule for that network's ports above 1024.
 cluster_name: splitbrain
 max_workers: 6
 idle_timeout_minutes: 15
