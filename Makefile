@@ -133,11 +133,14 @@ demo: $(if $(INSTALLS_FIRST),install,$(FIRST_PACKAGES)) ## Raft and Dynamo over 
 	@$(FROM_SOURCE) run raft-vs-dynamo --quiet
 	@$(SUBMAKE) --silent install
 	@echo splitbrain run raft-vs-dynamo --fabric ray --jobs 2
-	@$(BIN)/splitbrain run raft-vs-dynamo --fabric ray --jobs 2 $$([ -t 2 ] || echo --quiet) || \
-		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last-group --json | grep -c '"machine too small:' >/dev/null; }
+	@$(BIN)/splitbrain run raft-vs-dynamo --fabric ray --jobs 2 $$([ -t 2 ] || echo --quiet) >/dev/null || \
+		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last-group --json | grep -c '"machine too small:' >/dev/null; } || \
+		{ $(BIN)/splitbrain show @last-group; false; }
 	@echo splitbrain report @last-group~1
 	@$(BIN)/splitbrain report @last-group~1
 	@echo "for the command splitbrain, run: source $(BIN)/activate"
+	@echo splitbrain compare @last-group~1 @last-group
+	@$(BIN)/splitbrain compare @last-group~1 @last-group
 
 lint: $(LINTS) clang-tidy ## linters and formats of Python, JavaScript and C, import contracts, types
 

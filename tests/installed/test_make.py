@@ -43,6 +43,7 @@ def make(tmp_path):
 def test_the_demo_answers_first_and_installs_nothing_during_a_run(make):
     code, _, calls = make("demo")
     steps = ["numpy", "raft-vs-dynamo --quiet", "--requirement", "build_ext", "--editable", "--fabric ray", "report"]
+    steps.append("compare")
     assert (code, sorted(steps, key=calls.index)) == (0, steps)
 
 

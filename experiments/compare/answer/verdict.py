@@ -5,6 +5,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
+from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.sentences import sentence, sentences
 from splitbrain.experiments.compare.comparison import Comparison
@@ -14,6 +15,8 @@ from splitbrain.experiments.compare.sides.scenarios import cell_records
 
 def verdict_sentences(comparison: Comparison) -> list[str]:
     """The sentences on the sides, and one on each doubt."""
+    if on_fabrics := fabric_sentences(comparison):
+        return on_fabrics
     doubts = (f"{text[:1].upper()}{text[1:]}." for text in _doubts(comparison))
     return [*sentences(verdicts_of(comparison)), *doubts]
 
@@ -63,7 +66,8 @@ def headline(comparison: Comparison, of: str) -> str:
 
 def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:
     """The verdict on each side as plain values, with its sentence under `text`."""
-    return [{**verdict.to_json(), "text": sentence(verdict)} for verdict in verdicts_of(comparison)]
+    on_fabrics = " ".join(fabric_sentences(comparison))
+    return [{**verdict.to_json(), "text": on_fabrics or sentence(verdict)} for verdict in verdicts_of(comparison)]
 
 
 def in_words(comparison: Comparison) -> dict[str, Any]:

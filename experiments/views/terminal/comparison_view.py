@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from rich.console import Console
 from rich.text import Text
 
+from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
@@ -32,13 +33,16 @@ def print_comparison(
 ) -> None:
     """Print one screen that ends with the sentence on two sides, or the table of more, and with the gate.
 
+    The sentences on two fabrics have all numbers, so those get no table unless a gate may quote it.
+
     Args:
         full: add all cells and rows, each window's users, intervals, percentiles, and all that differs.
         requested: the user chose the metrics, so print those of two sides with their intervals.
     """
     width = whole_width(out)
     print_lines(out, _wrapped(facts(comparison, full=full), width))
-    for title, table in shown_tables(comparison, full=full, gate=gate):
+    is_all_in_sentences = not full and gate is None and fabric_sentences(comparison)
+    for title, table in () if is_all_in_sentences else shown_tables(comparison, full=full, gate=gate):
         print_lines(out, (Text(), *_wrapped([title], width, "bold")))
         short = _short_names(comparison, table)
         if short:

@@ -1,0 +1,62 @@
+"""Two sides that differ only in their fabric agree or differ, and keep their outcome and their gate."""
+
+import pytest
+from msgspec.structs import replace
+from support.stores.compared_runs import PLAN, stored
+
+from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.compare.answer.verdict import outcome_records, verdict_sentences
+from splitbrain.experiments.results.store.harms import Impact
+
+USUAL = {"availability": 0.8, "latency_p50_ms": 100, "stale_reads_share": 0.5, "writes_lost": 0}
+
+
+def compared(metrics, *, variants=(None,), **more):
+    def runs(metrics, **more):
+        options = {"verdicts": {"set": True}, **more}
+        return [stored(1, USUAL | metrics, variant=variant, **options) for variant in variants]
+
+    return compare_sides([Runs("sim", runs({})), Runs("ray", runs(metrics, fabric="ray", **more))])
+
+
+def test_the_sentence_has_what_agrees_and_what_differs():
+    comparison = compared({"availability": 0.81, "latency_p50_ms": 120, "stale_reads_share": 0.502})
+    assert verdict_sentences(comparison) == [
+        "The simulator and Ray agree in their checks, availability (80% and 81%) and stale reads (50%); "
+        "they differ in latency p50 (100 ms and 120 ms)."
+    ]
+
+
+@pytest.mark.parametrize(
+    ("name", "agreeing", "differing"),
+    [("availability", 0.785, 0.775), ("latency_p50_ms", 104, 106), ("stale_reads_share", 0.54, 0.56)],
+)
+def test_numbers_agree_within_what_matters_or_a_tenth_of_their_harm(name, agreeing, differing):
+    assert "differ" not in verdict_sentences(compared({name: agreeing}))[0]
+    assert "differ" in verdict_sentences(compared({name: differing}))[0]
+
+
+def test_a_failed_check_differs_and_keeps_its_outcome():
+    comparison = compared({"writes_lost": 3}, verdicts={"set": False})
+    (record,) = outcome_records(comparison)
+    assert "differ in check set (passed and failed) and lost or lagging writes (0 and 3)" in record["text"]
+    assert (record["outcome"], gate_of(comparison, "worse").outcome) == ("undecided", "undecided")
+
+
+def test_a_number_that_lag_leaves_open_neither_agrees_nor_differs():
+    impact = Impact(lag_factors={"latency_p50_ms": 2}, lag_margin_ms=0)
+    (text,) = verdict_sentences(compared({"latency_p50_ms": 200}, impact=impact))
+    assert text.endswith("stale reads (50%); the machine's lag leaves open latency p50.")
+
+
+def test_each_design_gets_a_sentence_unless_they_are_many():
+    assert [text[:6] for text in verdict_sentences(compared({}, variants="xy"))] == ["x: the", "y: the"]
+    assert verdict_sentences(compared({}, variants="vwxyz")) == [
+        "No difference between the simulator and Ray shows in 5 of 5 cases."
+    ]
+
+
+def test_another_setting_makes_it_a_comparison_of_designs():
+    other = replace(PLAN.system, settings=PLAN.system.settings | {"pre_vote": True})
+    assert "agree" not in " ".join(verdict_sentences(compared({}, system=other)))
