@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from splitbrain.cluster.processes.sent_folders import UserFiles
 
 TOO_LATE_NS = 50_000_000  # for a handler, at the 99th percentile: a third of Raft's smallest election timeout
+LONGEST_SLEEP_NS = 5_000_000  # of a host in real time, so that a stop goes unseen for this long at most
 
 
 class ActorSpec(msgspec.Struct, frozen=True):

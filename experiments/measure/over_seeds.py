@@ -6,7 +6,7 @@ from math import inf
 from statistics import median, variance
 from typing import NamedTuple
 
-UNDER, AT_LEAST = "under", "at least"  # before a value that is mostly due to the machine's lag
+UNDER, AT_LEAST, ABOUT = "under", "at least", "about"  # before a value that the machine's lag leaves open
 
 _LEAST_EXPLAINED = 0.75  # of the variance over the seeds
 _LEAST_DIFFERENCE = 0.05  # between the medians of two groups, relative to the larger one
@@ -23,7 +23,7 @@ class OverSeeds(NamedTuple):
     median_is_bound: bool = False  # it rests on a lower bound, so the true value is larger
     low_is_bound: bool = False
     high_is_bound: bool = False
-    lag_bound: str = ""  # UNDER or AT_LEAST, if the median is mostly due to the machine's lag
+    lag_bound: str = ""  # UNDER, AT_LEAST or ABOUT, if the machine's lag leaves the median open
 
     def median_text(self, number: Callable[[float], str]) -> str:
         """The median alone, as `9%`, `> 4 s` or `under 12 ms`."""
@@ -60,7 +60,7 @@ class OverSeeds(NamedTuple):
 
 
 def bounded(text: str, *, is_bound: bool, lag_bound: str = "") -> str:
-    """Mark a formatted value if it is a lower bound, `> 4,000`, or else if it is mostly lag, `under 12 ms`."""
+    """Mark a formatted value if it is a lower bound, `> 4,000`, or else if lag leaves it open, `under 12 ms`."""
     if is_bound:
         return "unknown" if lag_bound == UNDER else f"> {text}"  # with both, it may be anything
     return f"{lag_bound} {text}" if lag_bound else text

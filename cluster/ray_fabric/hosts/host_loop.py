@@ -25,7 +25,7 @@ from splitbrain.cluster.engine.buckets import Buckets
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
 from splitbrain.cluster.engine.due import DELIVER, SYNCED, Due
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
-from splitbrain.cluster.fabric import Setup
+from splitbrain.cluster.fabric import LONGEST_SLEEP_NS, Setup
 from splitbrain.cluster.guard.host_limits import HostLimits
 from splitbrain.cluster.journal import NOBODY, WITH_MESSAGES, HostClock, Journal, Traffic
 from splitbrain.cluster.models.codec import Codec, Envelope, MalformedFrame
@@ -34,7 +34,7 @@ from splitbrain.cluster.ray_fabric.hosts.durable_loop import DurableLoop
 from splitbrain.cluster.ray_fabric.hosts.event_forwarder import JOURNAL, MESSAGES, EventForwarder, Watched
 from splitbrain.cluster.ray_fabric.hosts.file_disk import FileDisk, images
 from splitbrain.cluster.ray_fabric.hosts.host_plan import HostPlan, far_folder
-from splitbrain.cluster.ray_fabric.hosts.lag_meter import LONGEST_SLEEP_NS, LagMeter
+from splitbrain.cluster.ray_fabric.hosts.lag_meter import LagMeter
 from splitbrain.cluster.ray_fabric.hosts.low_latency import tune_for_latency
 from splitbrain.cluster.ray_fabric.hosts.remote_folder import hold_folder
 from splitbrain.cluster.ray_fabric.socket import LARGEST_BYTES, LOOPBACK, Inbox, Outbox, Waker

@@ -12,7 +12,6 @@ from pathlib import Path
 
 from splitbrain.cluster.journal import HostLag
 
-LONGEST_SLEEP_NS = 5_000_000  # a stop goes unseen for this long at most
 SAMPLE_EVERY_NS = 1_000_000
 LEAST_LAG_NS = 1_000_000  # of a sample; on an idle machine, the threads of a run wait less than that for each other
 THREADS = Path("/proc/self/task")

@@ -16,32 +16,30 @@ from splitbrain.experiments.compare.users.measures import (
     TAIL,
     THROUGHPUT,
 )
-from splitbrain.experiments.compare.words import versus
 from splitbrain.experiments.measure.metrics import metric_definition
 
 NO_VALUE = "-"
 
-# The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's. `{versus}` is `not`, or
-# `against` if the machine's lag makes a value only a bound.
+# The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's.
 FORMS = {
-    DOWNTIME: "serves {b} of {requests} in time, {versus} {a}",  # a downtime is quoted as the share served
-    SERVED: "serves {b} of {requests} in time, {versus} {a}",
-    ANSWERED: "answers {b} of {requests}, {versus} {a}",
-    REFUSED: "refuses {b} of {requests}, {versus} {a}",
-    FAILED: "fails {b} of {requests}, {versus} {a}",
+    DOWNTIME: "serves {b} of {requests} in time, not {a}",  # a downtime is quoted as the share served
+    SERVED: "serves {b} of {requests} in time, not {a}",
+    ANSWERED: "answers {b} of {requests}, not {a}",
+    REFUSED: "refuses {b} of {requests}, not {a}",
+    FAILED: "fails {b} of {requests}, not {a}",
     FINAL_OUTAGE: "never recovers, with no answers {for_users} in the last {b}",
-    FAILOVER: "has outages of {b}, {versus} {a}",
-    THROUGHPUT: "completes {b} {for_users}, {versus} {a}",
-    MEDIAN: "answers {users} in {b}, {versus} {a}",
-    TAIL: "has a p99 of {b} {for_users}, {versus} {a}",
-    MEAN: "has a mean latency of {b} {for_users}, {versus} {a}",
-    STALE: "has {b} stale reads {among_users}, {versus} {a}",
+    FAILOVER: "has outages of {b}, not {a}",
+    THROUGHPUT: "completes {b} {for_users}, not {a}",
+    MEDIAN: "answers {users} in {b}, not {a}",
+    TAIL: "has a p99 of {b} {for_users}, not {a}",
+    MEAN: "has a mean latency of {b} {for_users}, not {a}",
+    STALE: "has {b} stale reads {among_users}, not {a}",
 }
 RECOVERY_FORM = "recovers, while the baseline has no answers {for_users} in the last {a}"
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
-ANOMALY_FORM = "has {b} {title}, {versus} {a}"  # `has 7 lost writes, not 0`
+ANOMALY_FORM = "has {b} {title}, not {a}"  # `has 7 lost writes, not 0`
 COUNT_FORM = "changes {title} from {a} to {b} {for_users}"  # for any other metric that is a count
-OTHER_FORM = "has {title} of {b} {for_users}, {versus} {a}"
+OTHER_FORM = "has {title} of {b} {for_users}, not {a}"
 
 
 def clause(finding: Finding, letter: str) -> str:
@@ -82,7 +80,6 @@ def _clause_on_values(finding: Finding, letter: str) -> str:
     users = finding.users
     text = _form(finding, letter).format(
         word=finding.word,
-        versus=versus(has_lag=finding.has_lag),
         a=finding.texts.get(BASELINE, NO_VALUE),
         b=finding.texts.get(letter, NO_VALUE),
         title=finding.subject,

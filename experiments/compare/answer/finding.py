@@ -46,7 +46,7 @@ class Finding(NamedTuple):
     is_unearned: bool = False  # whether it favours a side that was spared a step of the faults
     in_runs: str = ""  # `in 2 of 5 runs` if the change rests on so few; `texts` then has their values
     minority: Minority | None = None  # those values as numbers; a check has none
-    has_lag: bool = False  # whether one of `texts` is only a bound, since it is mostly the machine's lag
+    has_lag: bool = False  # whether the machine's lag leaves one of its values open
 
     @property
     def is_confirmed(self) -> bool:
@@ -91,7 +91,7 @@ class Finding(NamedTuple):
 
     def has_figures(self, letter: str) -> bool:
         """Whether a sentence has figures to quote that differ between the baseline and the side with this letter."""
-        return self.quote is not None or self.texts.get(BASELINE) != self.texts.get(letter)
+        return not self.has_lag and (self.quote is not None or self.texts.get(BASELINE) != self.texts.get(letter))
 
     def to_json(self) -> dict[str, Any]:
         """The finding as plain values."""

@@ -13,12 +13,14 @@ from splitbrain.experiments.compare.answer.user_findings import findings_on_user
 from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind, anomaly_of_metric, is_proven
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_FACTOR
-from splitbrain.experiments.compare.sides.pairing import BASELINE
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
+from splitbrain.experiments.compare.users.measures import quoted_measure
 from splitbrain.experiments.compare.users.new_harms import with_new_harms
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import format_value, has_lag_bound, judgement, side_texts
 from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.store.lag import lag_bound
 from splitbrain.experiments.text.short_amounts import short_amount
 
 # The p99.9 can grow tenfold while the mean latency grows too little to matter.
@@ -37,12 +39,21 @@ def _collect_findings(part: Comparison, letter: str) -> tuple[Finding, ...]:
     findings += _findings_on_checks(part, letter)
     findings += _findings_on_anomalies(part, letter)
     findings += _findings_on_metrics(part, letter)
-    findings += with_new_harms(list(findings_on_users(part, letter)), part, letter)
-
     pair = part.matched.get(letter)
+    for finding in with_new_harms(list(findings_on_users(part, letter)), part, letter):
+        findings.append(finding._replace(has_lag=finding.has_lag or _is_open(finding, pair)))
+
     is_calm = pair is not None and not any(run.plan.chaos for run in (*pair.a, *pair.b))
     unearned_words = _unearned_words(part, letter)
     return tuple(finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned_words) for finding in findings)
+
+
+def _is_open(finding: Finding, pair: Matched | None) -> bool:
+    """Whether the machine's lag leaves open, on either side, the metric that is most like a finding's measure."""
+    if pair is None or finding.measure is None:
+        return False
+    sides = ([run.summary for run in runs if run.summary] for runs in (pair.a, pair.b))
+    return any(lag_bound(quoted_measure(finding.measure).metric, summaries) for summaries in sides)
 
 
 def _unearned_words(part: Comparison, letter: str) -> set[str]:

@@ -48,7 +48,7 @@ def halves(verdict: SideVerdict, most: int = MOST_CLAUSES) -> tuple[list[Finding
 def _leading_findings(verdict: SideVerdict) -> list[Finding]:
     """The findings that may open a sentence: the gains, or else the losses, other changes, or one possible change."""
     if not verdict.gains:
-        return worth_a_clause(verdict.losses or verdict.confirmed("changed") or verdict.possible[:1], verdict.of)
+        return worth_a_clause(verdict.losses or verdict.confirmed("changed") or verdict.stated[:1], verdict.of)
     gains = worth_a_clause(verdict.gains, verdict.of)
     # A gain in one window that no row of the table shows may only be a harm that came at another time.
     solid_gains = [gain for gain in gains if gain.quote or not gain.when]
@@ -59,7 +59,7 @@ def worth_a_clause(findings: Sequence[Finding], letter: str) -> list[Finding]:
     """The findings that are worth a clause: one on each subject, and no two that would read the same."""
     with_figures = [finding for finding in findings if finding.has_figures(letter)]
     # What users saw comes before the cluster's own time to recover.
-    ordered = sorted(with_figures or findings, key=lambda finding: finding.measure is FAILOVER)
+    ordered = sorted(with_figures or findings[:1], key=lambda finding: finding.measure is FAILOVER)
     by_subject: dict[object, list[Finding]] = {}
     for finding in ordered:
         by_subject.setdefault(_subject(finding), []).append(finding)

@@ -92,6 +92,11 @@ class SideVerdict(NamedTuple):
         return tuple(finding for finding in self.findings if not finding.is_confirmed)
 
     @property
+    def stated(self) -> tuple[Finding, ...]:
+        """The findings that a sentence may have. A merely possible change of a number that is open is none."""
+        return tuple(finding for finding in self.findings if finding.is_confirmed or not finding.has_lag)
+
+    @property
     def contrary(self) -> tuple[Finding, ...]:
         """The possible losses of a side with only gains, or the possible gains of one with only losses."""
         if self.gains and not self.losses:

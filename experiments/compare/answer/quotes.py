@@ -35,7 +35,7 @@ def quoted_findings(comparison: Comparison, part: Comparison, letter: str) -> li
 
 def _quote(comparison: Comparison, part: Comparison, letter: str, finding: Finding) -> Quote | None:
     # Medians hide a change in a few runs. Only the count of an anomaly says how many runs have it.
-    if finding.in_runs and not finding.anomaly:
+    if finding.has_lag or (finding.in_runs and not finding.anomaly):
         return None
     where = f" ({part.point_title})" if part.point_title else ""
     for contrast in _contrasts(comparison, part, letter, finding):

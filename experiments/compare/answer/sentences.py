@@ -34,7 +34,7 @@ CLAIMS = {
 
 def sentences(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
     """A sentence for each side with a finding, and one for all the other sides that have the same outcome."""
-    with_findings = [verdict for verdict in verdicts if verdict.findings]
+    with_findings = [verdict for verdict in verdicts if verdict.stated]
     if len(with_findings) > MOST_SIDES:
         yield from _sentences_by_outcome(with_findings)
     else:
@@ -43,7 +43,7 @@ def sentences(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
             yield sentence(verdict, most=most_clauses)
 
     for outcome in ("undecided", "same", "identical"):
-        without_findings = [verdict for verdict in verdicts if verdict.outcome == outcome and not verdict.findings]
+        without_findings = [verdict for verdict in verdicts if verdict.outcome == outcome and not verdict.stated]
         if without_findings:
             yield _sentence_without_findings(without_findings)
 
@@ -55,7 +55,7 @@ def _sentences_by_outcome(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
         if len(with_outcome) == 1:
             yield sentence(with_outcome[0], most=1)
         elif with_outcome:
-            gravest = min(with_outcome, key=lambda verdict: verdict.findings[0].rank)
+            gravest = min(with_outcome, key=lambda verdict: verdict.stated[0].rank)
             sides = listed([verdict.side for verdict in with_outcome], most=len(with_outcome))
             scope = " in this run" if gravest.seeds == 1 else ""
             example = f"{gravest.side} {_clauses(gravest, most=1)}"
@@ -79,7 +79,7 @@ def _sentence_without_findings(verdicts: Sequence[SideVerdict]) -> str:
 
 def sentence(verdict: SideVerdict, *, most: int = MOST_CLAUSES) -> str:
     """The verdict on one side, with at most so many clauses each way."""
-    if not verdict.findings:
+    if not verdict.stated:
         return _sentence_without_findings([verdict])
     scope = "In this run, " if verdict.seeds == 1 else ""
     may_be_trade = verdict.outcome == "undecided" and (verdict.gains or verdict.losses)

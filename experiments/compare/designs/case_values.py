@@ -56,7 +56,7 @@ class _Format(Protocol):
 def metric_value(name: str, case: Case) -> Value:
     """The median of a metric over the seeds that have it.
 
-    It is written as a bound if it is mostly due to the machine's lag, or if it counts lost writes and may miss some.
+    It is written as a bound if the machine's lag leaves it open, or if it counts lost writes and may miss some.
     """
     summaries = [summary for _, summary in case.runs if name in summary.metrics]
     seed_values = [SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)) for run in summaries]

@@ -38,7 +38,7 @@ class Value(NamedTuple):
     in_runs: str = ""  # `in 2/5 runs`, if only some runs have the value, the loss or the result
     seed_values: tuple[SeedValue, ...] = ()
     is_bound: bool = False  # the true value may be larger
-    without_lag: float | None = None  # the best that it could be, if it is mostly due to the machine's lag
+    without_lag: float | None = None  # the best that it could be, if the machine's lag leaves it open
     is_bad: bool = False  # a loss, or a check that fails
     is_best: bool = False
     worst: WorstSeed | None = None  # None if no seed is much worse than the median

@@ -125,7 +125,7 @@ class Cells:
         return self.with_lag_bound(over_seeds(self.values(cell, runs), are_bounds), cell, runs)
 
     def with_lag_bound(self, spread: OverSeeds | None, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
-        """Some values of a cell, marked as only a bound if they are latencies that are mostly the machine's lag."""
+        """Some values of a cell, marked as only a bound if they are latencies that the machine's lag leaves open."""
         if spread is None or self._without_lag is None or cell.measure not in (*LATENCIES, MEAN):
             return spread
         best = self._without_lag.spread(cell, runs)

@@ -21,10 +21,8 @@ from splitbrain.experiments.results.harms.evidence.evidence import Column, Evide
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
 from splitbrain.experiments.results.impact.part import Part
 from splitbrain.experiments.results.store.harms import Impact, LateTime, SpanMs
-from splitbrain.experiments.results.store.lag import EXPLAINS, IDLE_LAG_MS, LagRange
+from splitbrain.experiments.results.store.lag import EXPLAINS, LATE_NS, LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
-
-LATE_NS = 2 * IDLE_LAG_MS * 1e6  # a request with so much lag shows a busy machine; even an idle one has half of it
 
 
 def is_due_to_lag(part: Part) -> bool:
@@ -70,7 +68,7 @@ def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
 def lagging_users(
     waits_ms: Iterable[tuple[UserGroup, float]], best_waits_ms: Mapping[UserGroup, float], *, is_late: bool = False
 ) -> tuple[UserGroup, ...]:
-    """The groups whose median wait is mostly lag.
+    """The groups whose median wait the lag leaves open.
 
     Args:
         waits_ms: each group's median wait, as measured.

@@ -2,6 +2,9 @@
 
 A median stands for a group only if nearly all its answers changed. If a tenth or more came as fast as usual, and the
 median is far above those, the others count as slow instead. Answers that waited out an outage are left out of both.
+
+What is stated is what was measured, but for the lag that an idle machine has too. A latency counts as *raised*, which
+is the system's doing, only if it is so without all of its answers' lag.
 """
 
 from collections.abc import Collection, Sequence
@@ -14,13 +17,15 @@ import numpy as np
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, is_beyond_chance, pooled
-from splitbrain.experiments.results.harms.evidence.evidence import Mask
+from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
 from splitbrain.experiments.results.periods.requests import Requests, percentile
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.periods.usual import UsualWait
 from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.results.store.lag import LATE_NS, LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
 
+P50 = "latency_p50_ms"
 APART = 1.25  # two latencies differ if one is so many times the other, and 1 ms more than it
 LEAST_ANSWERS = 3  # fewer don't show how long a group waits
 LEAST_CHANGED_ANSWERS = 10  # of the groups of one call together
@@ -38,6 +43,7 @@ class Latency(NamedTuple):
     raised_users: frozenset[UserGroup]  # those who became slower in at least half of those runs
     raised_ms: float  # the highest of their medians; 0 without any
     lasts_to_end: bool  # in most of those runs, some users are still slower when the run ends
+    open_users: frozenset[UserGroup] = frozenset()  # those whose median the machine's lag leaves open in some run
 
 
 class RunLatencies:
@@ -68,10 +74,19 @@ class RunLatencies:
         """The median of each group whose latency changed to a higher one."""
         raised_ms = {}
         for group in self.changed.intersection(self._usual_waits):
-            p50_ns = self._answers_by_group[group].wait_ns(50)
-            if _is_longer(p50_ns, self._usual_waits[group].p50_ns):
-                raised_ms[group] = p50_ns / 1e6
+            answers = self._answers_by_group[group]
+            if _is_longer(answers.least_p50_ns(), self._usual_waits[group].p50_ns):
+                raised_ms[group] = answers.wait_ns(50) / 1e6
         return raised_ms
+
+    @cached_property
+    def open_users(self) -> set[UserGroup]:
+        """The groups whose median the machine's lag leaves open."""
+        open_users = set()
+        for group, answers in self._answers_by_group.items():
+            if answers.lag_ns.any() and LagRange(P50, answers.wait_ns(50) / MS, answers.least_p50_ns() / MS).is_open:
+                open_users.add(group)
+        return open_users
 
     def stays_raised(self, users: Collection[UserGroup]) -> bool:
         """Whether the run ends with this period, and one of these groups still has a raised median then."""
@@ -86,11 +101,11 @@ class RunLatencies:
 
     def is_slow(self, answers: Requests) -> Mask:
         """Which of some answers took far longer than the stated latency of their group, or else than the usual."""
-        return self._exceeds(answers, self.changed)
+        return self._exceeds(answers, _stated_waits_ns(answers), self.changed)
 
     def is_delayed(self, answers: Requests) -> Mask:
-        """Which of some answers took far longer than usual."""
-        return self._exceeds(answers, stated=())
+        """Which of some answers took far longer than usual, also without their lag."""
+        return self._exceeds(answers, answers.waits_ns - answers.lag_ns, stated=())
 
     def p50_ms(self, users: Collection[UserGroup]) -> float | None:
         """None if these users' latency did not change, and they got too few answers to show one."""
@@ -99,7 +114,7 @@ class RunLatencies:
             return None
         return answers.wait_ns(50) / 1e6
 
-    def _exceeds(self, answers: Requests, stated: Collection[UserGroup]) -> Mask:
+    def _exceeds(self, answers: Requests, waits_ns: Column, stated: Collection[UserGroup]) -> Mask:
         limits_ns = np.full(len(self.period.run.facts.users), np.inf)
         for index, group in enumerate(self.period.run.facts.users):
             usual = self._usual_waits.get(group)
@@ -107,7 +122,7 @@ class RunLatencies:
                 limits_ns[index] = slow_from_ns(self._answers_by_group[group].wait_ns(50), usual)
             elif usual:
                 limits_ns[index] = slow_from_ns(usual.p50_ns, usual)
-        return np.asarray(answers.waits_ns - answers.lag_ns >= limits_ns[answers.groups])
+        return np.asarray(waits_ns >= limits_ns[answers.groups])
 
     def _changed_groups(self) -> set[UserGroup]:
         """The groups whose latency changed or has no usual value, in the calls in which those have enough answers."""
@@ -140,13 +155,18 @@ class RunLatencies:
             return True
         if answers.due.sum() < LEAST_ANSWERS:
             return False
-        least_p50_ns = percentile(answers.waits_ns - answers.lag_ns, answers.due, 50)
-        if not _is_longer(least_p50_ns, usual.p50_ns):
+        p50_ns = percentile(_stated_waits_ns(answers), answers.due, 50)
+        if not _is_longer(p50_ns, usual.p50_ns):
             return _is_longer(usual.least_p50_ns, answers.wait_ns(50))
         # Slow answers raise the median too, but they have a share of their own.
         limit_ns = slow_from_ns(max(usual.p50_ns, answers.wait_ns(10)), usual)
         others = answers.where(answers.waits_ns < limit_ns)
-        return least_p50_ns < limit_ns and _is_longer(others.wait_ns(50), usual.p50_ns)
+        return p50_ns < limit_ns and _is_longer(others.wait_ns(50), usual.p50_ns)
+
+
+def _stated_waits_ns(answers: Requests) -> Column:
+    """The waits without as much of their lag as an idle machine has too."""
+    return np.asarray(answers.waits_ns - answers.lag_ns.clip(max=LATE_NS))
 
 
 def _nearer_to(wait_ns: float, answers: Requests, *, than_ns: float) -> Tally:
@@ -228,6 +248,7 @@ def _latency(runs: Sequence[RunLatencies], users: frozenset[UserGroup]) -> Laten
         raised_users=frozenset(raised_ms),
         raised_ms=max(raised_ms.values(), default=0),
         lasts_to_end=is_in_most(run.stays_raised(answered_users) for run in runs),
+        open_users=answered_users.intersection(group for run in runs for group in run.open_users),
     )
 
 

@@ -59,6 +59,10 @@ class Requests(NamedTuple):
     def mean_wait_ns(self) -> float:
         return float(np.average(self.waits_ns, weights=self.due.astype(float)))
 
+    def least_p50_ns(self) -> float:
+        """The median wait without the machine's lag."""
+        return percentile(self.waits_ns - self.lag_ns, self.due, 50)
+
     def wait_ns(self, percent: int) -> float:
         """A percentile of the waits, by nearest rank. There must be a request."""
         return percentile(self.waits_ns, self.due, percent)

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
-from splitbrain.experiments.results.periods.requests import Requests, percentile, requests_as_due
+from splitbrain.experiments.results.periods.requests import Requests, requests_as_due
 from splitbrain.experiments.results.store.harms import LOAD_CHANGE
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -41,8 +41,7 @@ def usual_of(evidence: Evidence, calm: Evidence | None, *, has_same_loads: bool 
     for index, group in enumerate(evidence.facts.users):
         answers = all_answers.where(all_answers.groups == index)
         if len(answers.due):
-            least_p50_ns = percentile(answers.waits_ns - answers.lag_ns, answers.due, 50)
-            waits[group] = UsualWait(answers.wait_ns(50), answers.wait_ns(99), least_p50_ns, answers)
+            waits[group] = UsualWait(answers.wait_ns(50), answers.wait_ns(99), answers.least_p50_ns(), answers)
     begin_ns, end_ns = without_faults.facts.span
     begin_ns = max(begin_ns, first_answer_ns(calm or evidence))
     return Usual(waits, requests.where(requests.counted_ns >= begin_ns), length_ns=max(0, end_ns - begin_ns))

@@ -240,7 +240,7 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     version: int = 1
 
     def is_lagging(self, users: Iterable[UserGroup]) -> bool:
-        """Whether the usual wait of any of these users is mostly lag."""
+        """Whether the lag leaves open the usual wait of any of these users."""
         return any(group in self.lagging_users for group in users)
 
     @property

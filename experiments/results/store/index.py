@@ -84,7 +84,7 @@ class Entry(msgspec.Struct, kw_only=True, array_like=True):
     key: str = ""  # see `run_key`; "" if the sources that ran it are not known
     programs: str = ""  # a hash of the files of its programs
     no_answers: NoAnswers | None = NoAnswers()  # None: it had an outage, and `remember` was not called yet
-    lag_bounds: dict[str, str] = {}  # those of `metrics` that are mostly the machine's lag, each with its word
+    lag_bounds: dict[str, str] = {}  # those of `metrics` that the machine's lag leaves open, each with its word
 
     @property
     def setup(self) -> tuple[str, ...]:

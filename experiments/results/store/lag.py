@@ -1,7 +1,7 @@
 """What a run's metrics would be without the machine's lag. `harms/evidence/lag_effect.py` has measured its effect.
 
 Each metric of performance is a range, from the measured value to the *best* one, which it could have had without lag.
-The lag *leaves it open* if the two differ by a change that matters. A value that is mostly lag is shown as a bound.
+The lag *leaves it open* if the two differ by a change that matters. An open value is shown as a bound.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -13,14 +13,15 @@ from splitbrain.cluster.fabric import TOO_LATE_NS
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import Metric, metric_definition
-from splitbrain.experiments.measure.over_seeds import AT_LEAST, UNDER, OverSeeds
+from splitbrain.experiments.measure.over_seeds import ABOUT, AT_LEAST, UNDER, OverSeeds
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.summary import Expected, Summary
 
 EXPLAINS = 0.5  # lag explains a wait, a harm or a change if it can account for this share of it
 WAKE_UPS = 8  # about as many as one request waits for, however long it takes
 IDLE_LAG_MS = 2.5  # of a request; on two idle cores, the hosts of a run make each other wait about that long
-WIDE_SHARE = 0.02  # a share that lag may have lowered by this much is shown as a bound
+LATE_NS = round(2 * IDLE_LAG_MS * 1e6)  # a request with so much lag shows a busy machine
+STALE_SHARE = "stale_reads_share"
 HOST_LAG = "host_lag_p99_ms"
 OF_ANSWERS = ("availability", "uptime", "downtime_ms")  # what timeouts change
 _MS_PER_UNIT = {"ms": 1, "s": 1_000}
@@ -45,7 +46,9 @@ class Lag(NamedTuple):
             return _ideal(metric)
         factor = self.factors.get(name, 0)
         if self.hides_answers and parsed.metric == "throughput_ops_s":
-            factor *= self._share_answered(parsed) if value else 0
+            # The factor has those failures already that the requests' own lags explain.
+            explained = self.factors.get(str(parsed._replace(metric="availability"))) or 1
+            factor *= min(1, self._share_answered(parsed) / explained) if value else 0
         if factor:
             return min(1.0, value / factor) if metric.unit == "share" else value / factor
         if not self.is_large:
@@ -146,22 +149,25 @@ class LagRange(NamedTuple):
 
     @property
     def is_open(self) -> bool:
-        """Whether they differ by a change that matters, and by more than on an idle machine."""
+        """Whether lag can have changed the value by what matters, and by more than on an idle machine.
+
+        A late machine moves a share of stale reads either way, by an amount that can't be computed.
+        """
         metric, lag = metric_definition(self.name), abs(self.best - self.measured)
+        if metric.is_stale_share or metric.name == STALE_SHARE:
+            return self.is_late and self.measured > 0
         if not self.is_late and metric.unit in _MS_PER_UNIT and lag * _MS_PER_UNIT[metric.unit] < IDLE_LAG_MS:
             return False
         return lag > (metric.least if metric.least_is == "absolute" else metric.least * self.measured)
 
     @property
     def bound(self) -> str:
-        """The word before a measured value that says little: UNDER or AT_LEAST. Empty if the range is narrow."""
+        """The word before a measured value that is open: UNDER, AT_LEAST or ABOUT. Empty for any other."""
         if not self.is_open:
             return ""
-        if self.best < self.measured:
-            return UNDER if self.best <= (1 - EXPLAINS) * self.measured else ""
-        if metric_definition(self.name).unit == "share":
-            return AT_LEAST if self.best - self.measured >= WIDE_SHARE else ""
-        return AT_LEAST if self.measured <= (1 - EXPLAINS) * self.best else ""
+        if self.best == self.measured:
+            return ABOUT
+        return UNDER if self.best < self.measured else AT_LEAST
 
     @property
     def text(self) -> str:
@@ -169,8 +175,8 @@ class LagRange(NamedTuple):
         from splitbrain.experiments.measure.metric_titles import short_value  # lazy: few runs have lag to state
 
         measured, is_upper_end = short_value(self.name, self.measured), self.best < self.measured
-        if self.bound or self.best == inf or (best := short_value(self.name, self.best)) == measured:
-            return f"{UNDER if is_upper_end else AT_LEAST} {measured}"
+        if round(self.best, 2) in (0, inf) or (best := short_value(self.name, self.best)) == measured:
+            return f"{self.bound or (UNDER if is_upper_end else AT_LEAST)} {measured}"
         low, high = (best, measured) if is_upper_end else (measured, best)
         _, _, unit = high.partition(" ")
         return f"{low.removesuffix(f' {unit}')} to {high}"
@@ -193,7 +199,7 @@ def lag_bound(name: str, summaries: Sequence[Summary]) -> str:
 
 
 def with_lag_bound(values: OverSeeds | None, name: str, summaries: Sequence[Summary]) -> OverSeeds | None:
-    """A metric over some runs, marked if its median is mostly lag."""
+    """A metric over some runs, marked if lag leaves its median open."""
     return values._replace(lag_bound=lag_bound(name, summaries)) if values else None
 
 

@@ -92,7 +92,8 @@ def _waits_text(waits_ms: Sequence[float], design: Design, users: Collection[Use
 
 
 def _has_lag(design: Design, users: Collection[UserGroup]) -> bool:
-    return any(run.impact.is_lagging(users) for run in design.runs)
+    is_open_in_period = any(latency.open_users.intersection(users) for latency in design.cell.latencies)
+    return is_open_in_period or any(run.impact.is_lagging(users) for run in design.runs)
 
 
 def percentile_groups(designs: Sequence[Design]) -> Iterator[Group]:

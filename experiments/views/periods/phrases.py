@@ -202,12 +202,13 @@ class Phrases:
         """`writes take 497 ms`, `answers: eu 72 ms, us 142 ms`."""
         requests, where = whom(latency.users, self._everyone)
         subject = requests or "answers"
-        has_lag = any(run.impact.is_lagging(latency.users) for run in self._runs)
+        has_lag = bool(latency.open_users)
         by_region_ms = dict(sorted(latency.by_region_ms.items(), key=lambda item: item[1]))
         if len(by_region_ms) > MOST_REGIONS:
             return f"{subject} take {self._about(range_text(list(by_region_ms.values()), has_lag=has_lag))}, by region"
         if by_region_ms:
-            texts = {region: self._wait(wait_ms, has_lag=has_lag) for region, wait_ms in by_region_ms.items()}
+            open_regions = {group.region for group in latency.open_users}
+            texts = {region: self._wait(ms, has_lag=region in open_regions) for region, ms in by_region_ms.items()}
             return f"{subject}: {self._listed(texts)}"
         return spaced(subject, where, "take", self._wait(latency.p50_ms, has_lag=has_lag))
 

@@ -8,11 +8,14 @@ from support.stores.stalled_runs import stalled_run, stalls
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.sentences import sentence
+from splitbrain.experiments.compare.output.usual_numbers import usual_numbers
 
 BUSY = stalls(500, 40, count=60, every_ms=45)
 NOW_AND_THEN = stalls(1_500, 40, count=2, every_ms=1_000)
 SHORT = {"duration": "3s"}
 CLOSED_LOOP = {"workload": {"register": {"clients": 1, "timeout": "500ms"}}}
+ALL_ROWS = {"has_cells": True, "with_named": True}
 SLOW_DISKS = {"cluster": {"nodes": 3, "fsync": "15ms"}}
 
 
@@ -92,3 +95,13 @@ def test_a_side_is_not_worse_while_lag_may_hide_its_gain(tmp_path):
     (verdict,) = verdicts_of(comparison)
     assert verdict.outcome in ("undecided", "trade")
     assert gate_of(comparison, "worse").outcome == "failed"
+
+
+def test_an_open_number_gets_no_change_and_no_sentence(tmp_path):
+    idle, stopped = side("idle", tmp_path, seeds=1), side("stopped", tmp_path, stalls(1_200, 1_200), seeds=1)
+    comparison = compare_sides([idle, stopped])
+    rows = {row.subject: row.texts["b"] for row in usual_numbers(comparison, [comparison], **ALL_ROWS)}
+    for subject in ("availability", "throughput", "latency p99"):
+        assert rows[subject].startswith(("at least", "under"))
+        assert "(" not in rows[subject]
+    assert sentence(*verdicts_of(comparison)) == "These runs don't show whether idle and stopped differ."

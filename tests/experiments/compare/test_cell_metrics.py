@@ -81,9 +81,8 @@ def test_the_largest_change_of_any_side_comes_first_and_a_failover_has_no_row():
         return {Cell(measure, CROWD, cells.whole_run): CellChange(levels, SURE, 0, True) for measure, levels in sized}
 
     by_letter = {"b": changes((MEDIAN, 1), (FAILOVER, 9), (TAIL, 2)), "c": changes((MEDIAN, -3))}
-    rows = cell_rows(
-        cells, by_letter, {letter: Matched(cells.sides["a"], cells.sides[letter], True, 0) for letter in "bc"}
-    )
+    matched = {letter: Matched(cells.sides["a"], cells.sides[letter], letter == "b", 0) for letter in "bc"}
+    rows = cell_rows(cells, by_letter, matched)
     assert [(row.of, row.name.partition("[")[0], row.b, row.pairs) for row in rows] == [
         ("c", "wait_p50_ms", 2, 0),
         ("b", "wait_p99_ms", 9, 1),

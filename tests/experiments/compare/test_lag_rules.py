@@ -116,7 +116,7 @@ def test_an_expectation_is_unknown_only_if_lag_explains_each_failure(kind, bests
 
 @pytest.mark.parametrize(
     ("idle_ms", "best_ms", "is_open"),
-    [(31, 20, True), (29, 20, False), (100, 60, False)],  # a factor of 1.5 is large; at 60 ms, 100 ms is no bound
+    [(31, 20, True), (29, 20, False), (100, 60, True), (100, 70, False)],  # a factor of 1.5 is large
 )
 def test_a_bound_that_leaves_room_for_a_large_gain_is_an_unknown_change(idle_ms, best_ms, is_open):
     idle, late = [run(idle_ms)], [run(100, best_ms)]

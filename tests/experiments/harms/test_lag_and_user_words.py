@@ -26,7 +26,7 @@ def test_lateness_reaches_from_the_earliest_begin_to_the_latest_end():
 
 @pytest.mark.parametrize(
     ("factors", "left_open"),
-    [((3,), "under 90 ms"), ((3, 1.5), "a under 90 ms, b 60 to 90 ms"), ((3, 3, 1.001, 3), "3 designs")],
+    [((3,), "30 to 90 ms"), ((3, 1.5), "a 30 to 90 ms, b 60 to 90 ms"), ((3, 3, 1.001, 3), "3 designs")],
 )
 def test_the_ranges_of_up_to_two_designs_are_stated(factors, left_open):
     by_design = {name: [lagging(factor)] for name, factor in zip("abcd", factors, strict=False)}

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
 from splitbrain.experiments.results.harms.evidence.evidence import RequestColumns
-from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during
+from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during, _lag_of_wait
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.lag import WAKE_UPS, lag_of
 from splitbrain.experiments.views.periods.steps import table_by_step
@@ -66,16 +66,18 @@ def test_the_same_stalls_are_a_harm_only_if_no_host_reports_them(stalled, seed, 
 
 def test_one_line_says_when_the_machine_was_late_and_the_step_is_not_cleared(tmp_path):
     run = stalled_run(tmp_path, BUSY, chaos=[HARMLESS])
-    assert cells(run)["clock jump at n2"] == "slowness unknown"
+    assert cells(run)["clock jump at n2"] == "for 1.7 s, 44% of answers take 18 ms; the machine was late"
     assert lag_line(run).startswith("The machine was late between 3 and 4.8 s.")
-    assert "machine" not in " ".join(cells(run).values())
+    assert "machine" not in cells(run)["without a fault"]
     assert run.summary.contract()["machine_late"][0]["row"] == 1
 
 
 def test_a_machine_that_is_always_busy_is_named_without_any_fault(tmp_path):
     run = stalled_run(tmp_path, stalls(500, 16, count=250, every_ms=22))
     assert cells(run)["without a fault"].startswith("answers take under ")
-    assert lag_line(run).startswith("The machine was late between 1 and 6 s. Its lag leaves open latency p50 (under ")
+    assert lag_line(run).startswith(
+        "The machine was late between 1 and 6 s. Its lag leaves open latency p50 (3.4 to 11"
+    )
 
 
 @pytest.mark.parametrize("seed", range(1, 4))
@@ -168,7 +170,9 @@ def test_lag_excuses_no_stale_read(tmp_path):
     st.lists(st.tuples(st.integers(0, 5), st.integers(1, 9), st.integers(1, 9)), min_size=1, max_size=20),
     st.lists(st.tuples(st.integers(0, 200), st.integers(0, 100)), min_size=1, max_size=10),
 )
-def test_a_request_gets_all_lag_that_can_have_been_in_its_wait(gaps_lengths_lags, dues_waits):
+def test_a_request_gets_the_longest_lag_in_its_wait_and_no_more_than_its_wake_ups_can_have(
+    gaps_lengths_lags, dues_waits
+):
     samples, at_ns = [], 0
     for gap_ns, length_ns, lag_ns in gaps_lengths_lags:
         samples.append((at_ns + gap_ns, at_ns + gap_ns + length_ns, min(lag_ns, length_ns)))
@@ -177,4 +181,36 @@ def test_a_request_gets_all_lag_that_can_have_been_in_its_wait(gaps_lengths_lags
     rows = RequestColumns(*[due_ns] * len(RequestColumns._fields))._replace(ended_ns=due_ns + waits_ns)
     for (due, wait), lag_ns in zip(dues_waits, _lag_during(np.array(samples), rows), strict=True):
         parts = [min(lag, len(set(range(begin, end)) & set(range(due, due + wait)))) for begin, end, lag in samples]
-        assert lag_ns == min(sum(parts), WAKE_UPS * max(parts))
+        assert max(parts) <= lag_ns <= min(sum(parts), WAKE_UPS * max(parts))
+
+
+@pytest.mark.parametrize(
+    ("parts_ms", "wait_ms", "lag_ms"),
+    [
+        ([14, *[2] * 18], 230, 14 + 7 * 50 / 55),  # 19 late wake-ups, and 36 timely ones in the other 180 ms
+        ([14] * 16, 224, 8 * 14),
+        ([3, 1], 10, 4),
+    ],
+)
+def test_a_long_wait_gets_one_late_wake_up_and_seven_average_ones(parts_ms, wait_ms, lag_ms):
+    lag_ns = _lag_of_wait(np.array(parts_ms) * 10**6, wait_ns=wait_ms * 10**6)
+    assert lag_ns / 1e6 == pytest.approx(lag_ms)
+
+
+def test_a_busy_machine_hides_no_detour(tmp_path):
+    """The hosts are stopped for 12 ms in every 30. Answers take about 60 ms, and three times that under the step."""
+    detour = {"name": "detour", "at": "3s", "for": "2s", "delay": {"nodes": "n2..n3", "time": "70ms"}}
+    keys = {
+        "cluster": {"nodes": 3, "latency": {"p50": "30ms", "p99": "31ms"}},
+        "system": {"raft": {"election_timeout": "1s..2s", "first_leader": "n1"}},
+        "workload": PATIENT,
+    }
+    run = stalled_run(tmp_path, stalls(500, 12, count=183, every_ms=30), chaos=[detour], **keys)
+    assert harms(run) == {"slow"}
+    assert cells(run)["detour: delay at n2..n3"] == "answers take under 219 ms"
+
+
+def test_a_latency_that_lag_has_raised_is_stated_and_is_no_harm(tmp_path):
+    run = stalled_run(tmp_path, stalls(3_000, 20, count=90, every_ms=22), chaos=[HARMLESS])
+    assert not harms(run)
+    assert cells(run)["clock jump at n2"].endswith(" ms; the machine was late")

@@ -15,7 +15,7 @@ from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.overview.formatting import format_metric
 from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.store.harms import Impact, LateTime
-from splitbrain.experiments.results.store.lag import LagRange, exact_metrics, lag_of
+from splitbrain.experiments.results.store.lag import Lag, LagRange, exact_metrics, lag_of
 
 P50, P99 = "latency_p50_ms", "latency_p99_ms"
 METRICS = {
@@ -68,7 +68,7 @@ def test_the_margin_counts_only_if_the_machine_was_late_or_too_small():
 
 def test_near_the_timeout_availability_is_a_lower_bound():
     near = best(lag_nears_timeout=True)
-    assert [near[name] for name in ("availability", "downtime_ms", "throughput_ops_s")] == [1, 0, 80]
+    assert [near[name] for name in ("availability", "downtime_ms", "throughput_ops_s")] == [1, 0, pytest.approx(79.2)]
     assert (near[P50], near["longest_outage_ms"]) == (300, 6_700)
     assert best(lag_nears_timeout=True, too_small=False)["availability"] < 0.81
 
@@ -90,17 +90,16 @@ def test_a_run_of_release_49eeb5e_has_only_its_factors():
     ("name", "measured", "without_lag", "is_open", "bound", "text"),
     [
         (P50, 360, 355, False, "", "355 to 360 ms"),
-        (P50, 360, 181, True, "", "181 to 360 ms"),
-        (P50, 360, 180, True, "under", "under 360 ms"),
+        (P50, 360, 340, True, "under", "340 to 360 ms"),
+        (P50, 360, 0, True, "under", "under 360 ms"),
         (P50, 2.6, 0.2, False, "", "0.2 to 2.6 ms"),
-        (P50, 2.6, 0.1, True, "under", "under 2.6 ms"),
-        ("availability", 0.81, 0.82, True, "", "81% to 82%"),
-        ("availability", 0.81, 0.84, True, "at least", "at least 81%"),
-        ("throughput_ops_s", 40, 79, True, "", "40/s to 79/s"),
+        (P50, 2.6, 0.1, True, "under", "0.1 to 2.6 ms"),
+        ("availability", 0.81, 0.82, True, "at least", "81% to 82%"),
+        ("throughput_ops_s", 52, 64, True, "at least", "52/s to 64/s"),
         ("throughput_ops_s", 40, inf, True, "at least", "at least 40/s"),
     ],
 )
-def test_a_wide_range_reads_as_a_bound(name, measured, without_lag, is_open, bound, text):
+def test_an_open_value_reads_as_a_bound(name, measured, without_lag, is_open, bound, text):
     ends = LagRange(name, measured, without_lag)
     assert (ends.is_open, ends.bound, ends.text) == (is_open, bound, text)
 
@@ -141,7 +140,7 @@ def test_one_line_has_the_time_and_the_open_values():
     idle = summary(too_small=False, lag_factors={})
     assert lag_line([late, idle], {"raft": [late], "dynamo": [idle]}) == (
         "The machine was late between 3.2 and 6 s in 1 of 2 runs. "
-        "Its lag leaves open latency p50 (raft 300 to 360 ms); latency p99 (raft under 900 ms)."
+        "Its lag leaves open latency p50 (raft 300 to 360 ms); latency p99 (raft 300 to 900 ms)."
     )
     assert "latency p99 (3 designs)" in lag_line([late], {design: [late] for design in "abc"})
     assert lag_line([idle], {"": [idle]}) == ""
@@ -220,3 +219,14 @@ def test_a_value_that_is_mostly_lag_gets_no_star_and_gives_none_to_a_value_that_
     assert texts_and_stars(side("a", 30), side("b", 20), side("c", 90, 3)) == ["30 ms", "20 ms*", "under 90 ms"]
     assert texts_and_stars(side("a", 30), side("b", 20), side("c", 90, 9)) == ["30 ms", "20 ms", "under 90 ms"]
     assert texts_and_stars(side("a", 30), side("b", 20), side("c", 12, 9)) == ["30 ms", "20 ms", "under 12 ms"]
+
+
+@pytest.mark.parametrize(("share", "is_late", "bound"), [(0.07, True, "about"), (0.07, False, ""), (0, True, "")])
+def test_a_late_machine_leaves_a_share_of_stale_reads_open(share, is_late, bound):
+    assert LagRange("stale_reads_share", share, share, is_late).bound == bound
+
+
+def test_the_throughput_of_an_open_loop_stays_within_its_load():
+    metrics = {"throughput_ops_s": 48, "availability": 0.8}
+    lag = Lag(metrics, dict.fromkeys(metrics, 0.85), 100, is_large=True, hides_answers=True, is_by_request=True)
+    assert lag.best("throughput_ops_s") == pytest.approx(60)

@@ -7,11 +7,11 @@ lag is known only as a wide range.
 from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.results.store.lag import has_lag, has_large_lag, lag_range
+from splitbrain.experiments.results.store.lag import STALE_SHARE, has_lag, has_large_lag, lag_range
 from splitbrain.experiments.results.store.summary import Summary
 
 # The metrics that a screen shows for a design without faults.
-USUAL_NUMBERS = ("availability", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
+USUAL_NUMBERS = ("availability", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms", STALE_SHARE)
 MOST_WITH_RANGES = 2  # designs; more are only counted
 
 

@@ -14,6 +14,7 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
+from splitbrain.cluster.fabric import LONGEST_SLEEP_NS
 from splitbrain.cluster.journal import HostLag
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metrics.phases import phases_in
@@ -92,9 +93,19 @@ def _lag_during(samples: Samples, requests: RequestColumns) -> Column:
         overlap_begins_ns = begins_ns[during].clip(min=requests.due_ns[index])
         overlap_ends_ns = ends_ns[during].clip(max=requests.ended_ns[index])
         parts_ns = np.minimum(overlap_ends_ns - overlap_begins_ns, lags_ns[during])
-        # However long a request takes, it needs a host to wake up only so many times.
-        lag_ns[index] = min(parts_ns.sum(), WAKE_UPS * parts_ns.max())
+        lag_ns[index] = _lag_of_wait(parts_ns, wait_ns=requests.ended_ns[index] - requests.due_ns[index])
     return lag_ns
+
+
+def _lag_of_wait(parts_ns: Column, *, wait_ns: int) -> int:
+    """How much of a host's lag, which came in these parts, delayed a request that waited so long.
+
+    However long a request takes, it needs the host to wake up only WAKE_UPS times. One of these is taken to be the
+    latest, and the others to be as late as the host's wake-ups were on average.
+    """
+    total_ns = int(parts_ns.sum())
+    all_wake_ups = len(parts_ns) + (wait_ns - total_ns) // LONGEST_SLEEP_NS
+    return min(total_ns, int(parts_ns.max()) + (WAKE_UPS - 1) * total_ns // all_wake_ups)
 
 
 def _stalls(samples: Samples) -> Iterator[Span]:
