@@ -56,8 +56,15 @@ class Run(NamedTuple):
 
     @property
     def metrics(self) -> dict[str, float]:
-        """Name -> value, as `splitbrain list metrics` explains them; empty for a run that was cut off."""
-        return self.stored.summary.metrics if self.stored.summary else {}
+        """Name -> value, as `splitbrain list metrics` explains them.
+
+        A run that was stopped before it had any is measured at each call, without your own code. That raises StoreError
+        if its recording can't be read.
+        """
+        from splitbrain.experiments.results.overview.stopped_runs import with_metrics
+
+        summary = with_metrics(self.stored).summary
+        return summary.metrics if summary else {}
 
     @property
     def verdicts(self) -> dict[str, Verdict]:

@@ -12,6 +12,7 @@ from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.define.plan.actors import event_types
 from splitbrain.experiments.define.selection import Selection, only_name
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.results.store.errors import DamagedRun
@@ -90,11 +91,12 @@ def show(
 
 def _run(stored: StoredRun, *, labels: bool) -> Answer:
     """One run, with all its metrics."""
-    marks = read_marks(stored.path)
+    marks, stored = read_marks(stored.path), with_metrics(stored)
     summary = stored.summary
-    if summary is not None and summary.effects is None and not is_json_output():
-        summary = msgspec.structs.replace(summary, effects=_effects(stored))
-    if not is_json_output():
+    is_unchecked = stored.state in ("running", "cut off")
+    if summary is not None and not is_unchecked and not is_json_output():
+        if summary.effects is None:
+            summary = msgspec.structs.replace(summary, effects=_effects(stored))
         summary = with_users(msgspec.structs.replace(stored, summary=summary)).summary
 
     def view(out: Console) -> None:
@@ -104,13 +106,14 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
         ):
             if line:
                 out.print(line, soft_wrap=True)
-        if summary is None:
+        if is_unchecked:
             out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; it has not been checked")
             out.print(f"check:  splitbrain check {stored.origin.run}")
-            return
-        calm = [Run(run.plan, run.summary) for run in calm_runs_of(stored) if run.summary]
-        run_view(out, stored.path, stored.plan, summary, calm)
-        print_metrics(out, stored.plan, summary, labels=labels)
+        elif summary is not None:
+            calm = [Run(run.plan, run.summary) for run in calm_runs_of(stored) if run.summary]
+            run_view(out, stored.path, stored.plan, summary, calm)
+        if summary is not None:
+            print_metrics(out, stored.plan, summary, labels=labels)
 
     return Answer(document(stored), view)
 
@@ -134,7 +137,7 @@ def _effects(stored: StoredRun) -> Effects | None:
 def document(stored: StoredRun) -> dict[str, Any]:
     """A run as JSON."""
     fields = _row(stored)
-    if stored.summary is not None:
+    if stored.summary is not None and stored.state != "cut off":
         fields |= run_document(Run(stored.plan, stored.summary))
         fields |= {name: getattr(stored.summary, name) for name in ("interrupted", "failed", "notes")}
     fields |= {"plan": msgspec.to_builtins(stored.plan), "origin": msgspec.to_builtins(stored.origin)}
@@ -154,7 +157,7 @@ def _row(stored: StoredRun) -> dict[str, Any]:
         "variant": stored.plan.variant,
         "fabric": stored.plan.fabric,
         "seed": stored.plan.seed,
-        "ok": stored.summary.ok if stored.summary else None,
+        "ok": stored.summary.ok if stored.summary and stored.state != "cut off" else None,
         "tags": marks.tags,
         "note": marks.note,
         "metrics": stored.summary.metrics if stored.summary else {},

@@ -10,6 +10,7 @@ from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.define.scenario import OWN, UNTITLED
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import with_harms
+from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.lost import lost_runs
@@ -39,7 +40,7 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         labels: add a table of all metrics.
         only: those of the runs to show; by default all.
     """
-    lost, runs = lost_runs(runs), _with_harms(_without_repeated(only or runs))
+    lost, runs = lost_runs(runs), _with_harms(list(map(with_metrics, _without_repeated(only or runs))))
     done = _finished(runs)
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
@@ -48,7 +49,7 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
 
     def view(out: Console) -> None:
         for run in runs:
-            if run.summary is None:
+            if run.state in ("running", "cut off"):
                 out.print(f"run {run.origin.run} is {run.state}; it has not been checked")
         shown = _finished(list(map(with_users, runs)))
         if not print_survival(out, shown, name, judgement, total=len(runs), is_full=True):

@@ -1,0 +1,46 @@
+"""Measures a run that was stopped before it was summed up. That happens in memory, each time that it is read."""
+
+import math
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.store import StoredRun, Summary, load_recording
+
+OF_TRAFFIC = ("messages_", "bytes_sent", "host_lag_")
+"""How the metrics begin that need the totals which hosts record at their orderly end."""
+
+
+def with_metrics(run: StoredRun) -> StoredRun:
+    """The run with the built-in metrics of its recording, if it was stopped without any. Raises StoreError.
+
+    It keeps its state, and gets no verdicts. Its own code is not executed, even if it is trusted.
+    """
+    if run.state in ("running", "complete") or (run.summary is not None and run.summary.metrics):
+        return run
+    from splitbrain.experiments.measure.metrics import measure_with_reasons  # lazy: few runs were stopped
+    from splitbrain.experiments.measure.recording.services import by_service  # lazy: as above
+
+    recording = load_recording(run.path)
+    if not recording.history:
+        return run
+    measured, no_value = measure_with_reasons(recording, by_service(recording))
+    metrics = {name: value for name, value in measured.items() if value is not None and math.isfinite(value)}
+    if not recording.traffic.sent:
+        metrics = {name: value for name, value in metrics.items() if not name.startswith(OF_TRAFFIC)}
+    return replace(run, summary=replace(run.summary or _unjudged(run), metrics=metrics, no_value=no_value))
+
+
+def _unjudged(run: StoredRun) -> Summary:
+    """The summary that a run which was cut off would have got, had it been interrupted before its checks."""
+    plan = run.plan
+    return Summary(
+        run=run.origin.run,
+        dir=str(run.path),
+        experiment=plan.experiment,
+        variant=plan.variant,
+        fabric=plan.fabric,
+        seed=plan.seed,
+        params=plan.params,
+        digest=None,
+        interrupted=True,
+    )
