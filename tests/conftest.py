@@ -39,6 +39,8 @@ def pytest_configure() -> None:
     """A shell's background job ignores SIGINT, and so would each test and command that is to be interrupted."""
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:  # under `nohup`; commands don't inherit a handler
+        signal.signal(signal.SIGHUP, lambda *_: None)
 
 
 def pytest_collection() -> None:

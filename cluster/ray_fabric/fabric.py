@@ -81,7 +81,7 @@ def run(
             warn("\n".join(finish.stuck))
         elif finish.stuck:
             unfinished = f"the run can't end: {'; '.join(finish.stuck)}"
-        if failure or unfinished:
+        if failure or (unfinished and not interrupted):  # SIGTERM to the process group ends a private Ray too
             for note in _output_notes(finish, str(folder)):  # an error has no notes
                 warn(note)
             raise failure or FabricError(unfinished)

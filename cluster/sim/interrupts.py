@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from splitbrain.cluster.guard.watchdog import Watchdog
 
-SIGNALS = (signal.SIGINT, signal.SIGTERM)
+SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 PATIENCE_S = 3.0  # after this a second interrupt, or a watchdog, doesn't wait for the step's end
 WATCHDOGS: "dict[tuple[int, int], Watchdog]" = {}  # by `thread_key`
 

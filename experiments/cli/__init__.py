@@ -21,6 +21,7 @@ import click
 
 from splitbrain.experiments.run.collecting import SELDOM, own_process
 from splitbrain.experiments.text.folding import folded, print_to_stderr, screen_width
+from splitbrain.experiments.text.terminal_streams import outliving_terminal
 
 COMMANDS = {
     "run": "splitbrain.experiments.cli.run:run",
@@ -205,8 +206,10 @@ def main() -> None:
     own_process()
     gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and frees none of them
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts busy-waiting threads that nothing here needs
+    os.environ.setdefault("RAY_DISABLE_FAILURE_SIGNAL_HANDLER", "1")  # else Ray takes SIGTERM at its start for a crash
     atexit.register(gc.freeze)  # else the interpreter searches all objects for cycles once more at exit
     sys.unraisablehook = repeat_lost_interrupt
+    sys.stdout, sys.stderr = outliving_terminal(sys.stdout), outliving_terminal(sys.stderr)
     if isinstance(sys.stdout, io.TextIOWrapper):  # escape characters that the locale can't encode
         sys.stdout.reconfigure(errors="backslashreplace")
     try:

@@ -97,7 +97,8 @@ def execute(
         while_running: as in `run_plan`.
         replaces: the folder of an earlier run of the plan in this group. It is removed only if this run is complete.
 
-    Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code.
+    Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code;
+        KeyboardInterrupt if that comes before anything is recorded, and then no folder is left.
     """
     plan = to_run(plan)
     load_clients(plan)
@@ -132,6 +133,11 @@ class _LastProgress(msgspec.Struct):
     def __call__(self, progress: Progress) -> None:
         self.last = progress
         self.watch(progress)
+
+    def repeat(self) -> None:
+        """Report the last progress again, at which `watch` interrupts a run that is not in the main thread."""
+        if self.last is not None:
+            self.watch(self.last)
 
     def report_end(self) -> None:
         if self.last is not None and not self.last.boot:
@@ -177,11 +183,17 @@ class _Execution(msgspec.Struct, frozen=True):
         ):
             result, failed, watch = NOTHING, None, _LastProgress(self.watch)
             try:
-                result = self._on_fabric(plan, folder, recorder.follow, watch)
+                try:
+                    result = self._on_fabric(plan, folder, recorder.follow, watch)
+                except FabricError:
+                    watch.repeat()  # the signal that interrupts the command may have ended the fabric first
+                    raise
                 result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
                 watch.report_end()
-            except KeyboardInterrupt:
-                pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
+            except KeyboardInterrupt:  # it came outside the fabric; NOTHING marks the run as interrupted
+                if _is_empty(folder.path):
+                    shutil.rmtree(folder.path, ignore_errors=True)
+                    raise
             except Exception as error:
                 if may_fall_back and isinstance(error, CannotStep):
                     shutil.rmtree(folder.path, ignore_errors=True)
@@ -304,6 +316,11 @@ def _written(folder: OpenRun, plan: Plan) -> Iterator[None]:
         if _has_record(folder.path, plan):
             remedy = f"once there is more, `splitbrain check {folder.origin.run}` checks what it recorded"
         raise StoreError(f"memory is too short to finish the run in {folder.path}; {remedy}") from error
+
+
+def _is_empty(folder: Path) -> bool:
+    """Whether the nodes of a run have written nothing yet, neither a journal nor a log."""
+    return not any(path.is_file() and path.stat().st_size for path in folder.glob("*/**/*"))
 
 
 def _has_record(folder: Path, plan: Plan) -> bool:

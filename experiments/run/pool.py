@@ -245,6 +245,7 @@ def _interrupt_once(_: int, __: FrameType | None) -> None:
 def _begin_worker(reading: Connection) -> None:
     """Set up a worker: it accepts interrupts only while it processes an item, and exits when its parent is gone."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # the parent decides what a closed terminal means
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
     _unwanted.clear()
     collect_between_runs()

@@ -69,7 +69,9 @@ def side_by_side(
                 yield from threads.ended(None)
         except KeyboardInterrupt:
             threads.stop.set()
-            yield from ((index, future.result()) for future, index in threads.running.items())
+            for future, index in threads.running.items():
+                if not isinstance(future.exception(), KeyboardInterrupt):  # else the run had not begun
+                    yield index, future.result()
             raise
         finally:
             threads.stop.set()

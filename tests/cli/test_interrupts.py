@@ -63,6 +63,11 @@ def terminate_all(process: "subprocess.Popen[str]") -> None:
     os.killpg(process.pid, signal.SIGTERM)
 
 
+def hang_up_all(process: "subprocess.Popen[str]") -> None:
+    """As a shell does it when its terminal is closed."""
+    os.killpg(process.pid, signal.SIGHUP)
+
+
 MORE = [(4, interrupt_all), (1, terminate_one), (4, terminate_one)]
 
 
@@ -78,7 +83,12 @@ def test_workers_that_are_ended_with_the_command_are_no_error_of_ours(tmp_path: 
 
 @pytest.mark.parametrize(
     ("repeat", "stop"),
-    [(1, interrupt_all), (4, interrupt_one), *(pytest.param(*one, marks=pytest.mark.long) for one in MORE)],
+    [
+        (1, interrupt_all),
+        (4, interrupt_one),
+        (4, hang_up_all),
+        *(pytest.param(*one, marks=pytest.mark.long) for one in MORE),
+    ],
 )
 def test_an_interrupt_closes_the_folders_properly_and_leaves_no_process(
     tmp_path: Path, mark: str, repeat: int, stop: Callable[["subprocess.Popen[str]"], None]
@@ -117,11 +127,20 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     assert {row["ok"] for row in rows} == {None}
     checked = splitbrain("check", "@last", "--json", store=store)
     assert checked.document["verdicts"]["linearizable"]["checked"] > 0
-    assert "it has not been checked" in splitbrain("show", "@last", store=store).out
+    for name in ("@last", "@last-group"):
+        shown = splitbrain("show", name, store=store).out
+        assert "it has not been checked" in shown
+        assert "availability" in shown
+    metrics = splitbrain("show", "@last", "--json", store=store).document["metrics"]
+    assert metrics["operations"] > 0
+    assert "messages_sent" not in metrics  # hosts record it at their end, and 0 would be wrong
 
 
 @pytest.mark.skipif(cores() == 1, reason="a run has a second process only with a second core")
-@pytest.mark.parametrize(("stop", "state"), [(terminate_all, "interrupted"), (subprocess.Popen.kill, "cut off")])
+@pytest.mark.parametrize(
+    ("stop", "state"),
+    [(terminate_all, "interrupted"), (hang_up_all, "interrupted"), (subprocess.Popen.kill, "cut off")],
+)
 def test_the_second_process_of_a_long_run_ends_with_it(
     tmp_path: Path, mark: str, stop: Callable[["subprocess.Popen[str]"], None], state: str
 ) -> None:

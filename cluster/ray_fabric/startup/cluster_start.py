@@ -5,6 +5,7 @@ import ipaddress
 import json
 import os
 import secrets
+import signal
 import socket
 import tempfile
 from collections.abc import Callable, Iterator
@@ -34,6 +35,7 @@ from splitbrain.cluster.ray_fabric.startup.ray_internals import private, replace
 from splitbrain.cluster.ray_fabric.startup.reaper import MARK, dismiss, start_reaper
 from splitbrain.cluster.ray_fabric.thread_limit import refuse_too_many_threads
 from splitbrain.cluster.ray_job import JOB, cluster_address
+from splitbrain.cluster.sim.interrupts import Interrupts
 from splitbrain.installed_package import sources_hash
 
 OUR_PACKAGE = str(Path(__file__).parents[3])
@@ -137,7 +139,10 @@ def _ignoring_uv() -> contextlib.AbstractContextManager[object]:
 
 @contextlib.contextmanager
 def _started_here() -> Iterator[None]:
-    """Start a local Ray, all of whose processes end with this process, even if it is killed."""
+    """Start a local Ray, all of whose processes end with this process, even if it is killed.
+
+    Interrupts wait for the end of its start and of its shutdown: within either, Ray may hang or leave its folder.
+    """
     _refuse_partial_telemetry()
     refuse_too_many_threads()
     mark = secrets.token_hex(4)
@@ -145,30 +150,52 @@ def _started_here() -> Iterator[None]:
     variables = {MARK: mark, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE, **NO_MEMORY_MONITOR}
     if JOB in os.environ:
         variables[JOB] = "{}"  # the job's files are stored in its own cluster
-    with ray_processes.watching(), contextlib.ExitStack() as stack:
-        stack.callback(dismiss, start_reaper(mark, str(folder)))
+    with ray_processes.watching(), _uninterrupted_exit() as stack:
         try:
-            with private_start(on_head_node=ray_processes.watch), _environment(variables):
+            with Interrupts(), private_start(on_head_node=ray_processes.watch), _environment(variables):
+                stack.callback(dismiss, start_reaper(mark, str(folder)))
                 folder.mkdir(mode=0o700)
                 stack.enter_context(lean_start(folder))
                 stack.callback(_stop_private_ray)
-                ray_init.init(
-                    _stop_private_ray,
-                    address="local",
-                    include_dashboard=False,
-                    job_config=_without_working_folder(),
-                    num_cpus=cores(),
-                    resources=dict(NO_TPU),
-                    object_store_memory=OBJECT_STORE_BYTES,
-                    _node_ip_address=LOOPBACK,
-                    _temp_dir=str(folder / "r"),  # a subfolder, since Ray makes it accessible to all users
-                )
+                _start_private_ray(folder)
         except (ray_init.RayNotStarted, OSError) as error:
             raise FabricError(
                 f"can't start Ray on this machine: {last_line(error)}. Check its load, its free memory and that "
                 f"{tempfile.gettempdir()} and /dev/shm can be written to, or use --fabric sim"
             ) from error
         yield
+
+
+@contextlib.contextmanager
+def _uninterrupted_exit() -> Iterator[contextlib.ExitStack]:
+    stack = contextlib.ExitStack()
+    try:
+        yield stack
+    finally:
+        with Interrupts():
+            stack.close()
+
+
+def _start_private_ray(folder: Path) -> None:
+    """Raises RayNotStarted. Ray's processes inherit that SIGHUP is blocked, so that they outlive a closed terminal.
+
+    Ray does the same with SIGINT. A run can then be ended in order.
+    """
+    blocked = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGHUP})
+    try:
+        ray_init.init(
+            _stop_private_ray,
+            address="local",
+            include_dashboard=False,
+            job_config=_without_working_folder(),
+            num_cpus=cores(),
+            resources=dict(NO_TPU),
+            object_store_memory=OBJECT_STORE_BYTES,
+            _node_ip_address=LOOPBACK,
+            _temp_dir=str(folder / "r"),  # a subfolder, since Ray makes it accessible to all users
+        )
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
 
 
 def _stop_private_ray() -> None:

@@ -60,10 +60,10 @@ def init(clean_up: Callable[[], None], **options: Any) -> None:
     os.environ.setdefault("RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO", "0")
     os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
     forget_head()
-    handler = signal.getsignal(signal.SIGTERM)
     for retries_left in reversed(range(STARTS)):
         try:
-            with more_time(), contextlib.redirect_stdout(io.StringIO()):  # standard output belongs to the command
+            # Standard output belongs to the command.
+            with _keeping_sigterm(), more_time(), contextlib.redirect_stdout(io.StringIO()):
                 ray.init(logging_level=logging.ERROR, log_to_driver=False, **options)
             break
         except Exception as error:
@@ -72,8 +72,26 @@ def init(clean_up: Callable[[], None], **options: Any) -> None:
             if not retries_left or not is_transient:
                 raise RayNotStarted(exit_reason or last_line(error)) from error
             clean_up()
-    if callable(handler) and threading.current_thread() is threading.main_thread():
-        signal.signal(signal.SIGTERM, handler)  # Ray has installed a handler that ends the process at once
+
+
+@contextlib.contextmanager
+def _keeping_sigterm() -> Iterator[None]:
+    """Keep this process's handler of SIGTERM. Ray has no option for that, and its own ends the process at once."""
+    if not callable(signal.getsignal(signal.SIGTERM)) or threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    install = signal.signal
+
+    def unless_of_ray(number: int, handler: Any) -> Any:
+        if number == signal.SIGTERM and getattr(handler, "__module__", "").startswith("ray."):
+            return signal.getsignal(number)
+        return install(number, handler)
+
+    try:
+        with replaced(signal, "signal", unless_of_ray):
+            yield
+    finally:
+        install(signal.SIGTERM, signal.getsignal(signal.SIGTERM))  # Ray's C++ code may have installed one too
 
 
 def shut_down() -> None:

@@ -228,7 +228,8 @@ def _unreached(
     if written.top.when and (rounds := written.top.count or 1) > 1:
         why = f"the run ended before {counted(rounds, 'round')} of when: {written.top.when}"
         return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")
-    return Shortfall("never reached", at_ns, "the run ended before its turn", longer_run(plan))
+    remedy = "" if recording.end_ns < plan.duration_ns else longer_run(plan)  # an interrupt has ended it early
+    return Shortfall("never reached", at_ns, "the run ended before its turn", remedy)
 
 
 def _awaited_by_steps(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> dict[str, Stuck]:

@@ -113,9 +113,20 @@ def experiment_argument(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def interrupt_on_signals() -> None:
-    """Make SIGINT and SIGTERM raise KeyboardInterrupt, even if the shell started us with interrupts ignored."""
+    """Make SIGINT and SIGTERM raise KeyboardInterrupt, even if the shell started us with interrupts ignored.
+
+    So does SIGHUP, unless it is ignored, as under `nohup`.
+    """
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, _hang_up)
+
+
+def _hang_up(*_: object) -> None:
+    """Interrupt only once: the shell and the kernel both send SIGHUP, and a second interrupt skips the checks."""
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    signal.raise_signal(signal.SIGINT)
 
 
 def is_default_store(store: Path) -> bool:

@@ -4,6 +4,7 @@ import json
 import os
 import platform
 import re
+import signal
 import socket
 import sys
 import threading
@@ -312,3 +313,34 @@ def test_a_users_token_is_not_overridden(variable, tmp_path):
         (tmp_path / ".ray/auth_token").write_text("mine")
     start()
     assert os.environ.get("RAY_AUTH_TOKEN") == ("mine" if variable == "RAY_AUTH_TOKEN" else None)
+
+
+@pytest.mark.parametrize("step", ["init", "shutdown"])
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_reaches_our_handler_after_the_start_or_the_shutdown(step, number, init):
+    def exit_at_once(*_):
+        sys.exit(15)
+
+    def interrupted(**_):
+        if step == "init":
+            signal.signal(signal.SIGTERM, exit_at_once)
+        signal.raise_signal(number)
+        finished.append(step)
+
+    finished, exit_at_once.__module__ = [], worker.__name__
+    getattr(ray, step).side_effect = interrupted
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with pytest.raises(KeyboardInterrupt):
+        start()
+    assert (finished, signal.getsignal(signal.SIGTERM)) == ([step], signal.default_int_handler)
+    cluster_start.start_reaper.return_value.communicate.assert_called_once()
+
+
+def test_only_the_processes_of_a_private_ray_are_kept_from_a_hang_up(init):
+    def is_blocked():
+        return signal.SIGHUP in signal.pthread_sigmask(signal.SIG_BLOCK, ())
+
+    seen = []
+    init.side_effect = lambda **_: seen.append(is_blocked())
+    start()
+    assert (seen, is_blocked()) == ([True], False)

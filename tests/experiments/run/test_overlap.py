@@ -2,6 +2,7 @@
 
 import shutil
 import threading
+from contextlib import suppress
 from types import SimpleNamespace
 
 import pytest
@@ -116,7 +117,8 @@ def test_a_repetition_that_ends_early_replaces_nothing(error, first, tmp_path):
     def end_early(*_):
         raise error
 
-    execute(first.plan, tmp_path, group="g1", watch=unwatched, simulated=end_early, replaces=first.path)
+    with suppress(KeyboardInterrupt):
+        execute(first.plan, tmp_path, group="g1", watch=unwatched, simulated=end_early, replaces=first.path)
     assert complete_runs(tmp_path) == [first.path]
 
 

@@ -32,7 +32,7 @@ def pytest_keyboard_interrupt():
 @contextmanager
 def restored_process():
     """Restore signal handlers and the garbage collector, and unload users' files: a user's next command has none."""
-    handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
+    handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)}
     threshold, path, modules = gc.get_threshold(), list(sys.path), set(sys.modules)
     yield
     for number, handler in handlers.items():

@@ -106,6 +106,7 @@ def _work(function: Callable[[Task], Any], connection: Connection, parent: int) 
     try:
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, signal.SIG_DFL)
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)  # the parent decides what a closed terminal means
         signal.signal(signal.SIGALRM, look)
         signal.setitimer(signal.ITIMER_REAL, CHECK_PARENT_EVERY_S, CHECK_PARENT_EVERY_S)
         gc.freeze()  # inherited objects stay shared with the parent unless they are changed
