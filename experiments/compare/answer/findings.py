@@ -14,7 +14,7 @@ from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Compar
 from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind, anomaly_of_metric, is_proven
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_FACTOR
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
-from splitbrain.experiments.compare.users.measures import quoted_measure
+from splitbrain.experiments.compare.users.measures import SERVED, quoted_measure
 from splitbrain.experiments.compare.users.new_harms import with_new_harms
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import format_value, has_lag_bound, judgement, side_texts
@@ -52,8 +52,9 @@ def _is_open(finding: Finding, pair: Matched | None) -> bool:
     """Whether the machine's lag leaves open, on either side, the metric that is most like a finding's measure."""
     if pair is None or finding.measure is None:
         return False
-    sides = ([run.summary for run in runs if run.summary] for runs in (pair.a, pair.b))
-    return any(lag_bound(quoted_measure(finding.measure).metric, summaries) for summaries in sides)
+    measure = quoted_measure(finding.measure)
+    metric = "uptime" if measure is SERVED else measure.metric  # in a closed loop, the availability hides outages
+    return any(lag_bound(metric, [run.summary for run in runs if run.summary]) for runs in (pair.a, pair.b))
 
 
 def _unearned_words(part: Comparison, letter: str) -> set[str]:

@@ -93,8 +93,8 @@ class SideVerdict(NamedTuple):
 
     @property
     def stated(self) -> tuple[Finding, ...]:
-        """The findings that a sentence may have. A merely possible change of a number that is open is none."""
-        return tuple(finding for finding in self.findings if finding.is_confirmed or not finding.has_lag)
+        """The findings that a sentence may have. A merely possible change needs numbers, which must not be open."""
+        return tuple(finding for finding in self.findings if finding.is_confirmed or finding.has_figures(self.of))
 
     @property
     def contrary(self) -> tuple[Finding, ...]:

@@ -6,7 +6,7 @@ would look like a difference in a single period, so no number is of one. A quote
 alone decide whether there is a change, and in which direction.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from functools import partial
 
 from splitbrain.experiments.compare.answer import contrasts
@@ -57,7 +57,10 @@ def _contrasts(comparison: Comparison, part: Comparison, letter: str, finding: F
     elif measure is measures.MEDIAN and finding.has_others and not finding.when:  # its own are of only some users
         yield contrasts.median_latencies(part, letter)
     elif measure in (measures.DOWNTIME, measures.SERVED, measures.ANSWERED, measures.FAILED, measures.REFUSED):
-        baseline_totals, side_totals = _totals(comparison, baseline), _totals(comparison, side)
+        baseline_totals, side_totals = (
+            totals_of_side(comparison, part, BASELINE),
+            totals_of_side(comparison, part, letter),
+        )
         if baseline_totals is None or side_totals is None:
             return
         if measure in (measures.DOWNTIME, measures.SERVED):
@@ -73,7 +76,9 @@ def _runs_of(comparison: Comparison, part: Comparison, letter: str) -> list[Run]
     return [Run(run.plan, run.summary) for run in comparison.runs[letter] if run.summary and run.origin.run in ids]
 
 
-def _totals(comparison: Comparison, runs: Sequence[Run]) -> Totals | None:
+def totals_of_side(comparison: Comparison, part: Comparison, letter: str) -> Totals | None:
+    """What a side's users lacked in one part; None if its requests can't be read."""
+    runs = _runs_of(comparison, part, letter)
     ids = tuple(summary.run for _, summary in runs)
     if ids not in comparison.totals_cache:
         comparison.totals_cache[ids] = remembered_of_summaries(runs, "totals", Totals | None, partial(totals_of, runs))

@@ -14,11 +14,12 @@ from splitbrain.experiments.compare.sides.scenarios import cell_records
 
 
 def verdict_sentences(comparison: Comparison) -> list[str]:
-    """The sentences on the sides, and one on each doubt."""
-    if on_fabrics := fabric_sentences(comparison):
+    """The sentences on the sides, and one on each doubt. Two fabrics with the same seeds need none of the latter."""
+    on_fabrics = fabric_sentences(comparison)
+    if on_fabrics and len({frozenset(side.seeds) for side in comparison.parts[0].sides}) == 1:
         return on_fabrics
     doubts = (f"{text[:1].upper()}{text[1:]}." for text in _doubts(comparison))
-    return [*sentences(verdicts_of(comparison)), *doubts]
+    return [*(on_fabrics or sentences(verdicts_of(comparison))), *doubts]
 
 
 def _doubts(comparison: Comparison) -> list[str]:

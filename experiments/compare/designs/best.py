@@ -87,7 +87,7 @@ def _best_of(values: Iterable[Value], column: DesignColumn) -> Value:
 
 
 def _may_be_best_without_lag(value: Value, best: Value, column: DesignColumn) -> bool:
-    """Whether a value is mostly due to lag, and might otherwise be at least as good as the best."""
+    """Whether lag leaves a value open, which might otherwise be at least as good as the best."""
     if value.without_lag is None:
         return False
     assert best.number is not None  # only such values compete

@@ -11,10 +11,12 @@ from splitbrain.experiments.compare.designs.worst_seed import differs_enough
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.compare.users.stored_tables import classified_table
 from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.overview.readings import ANSWERED
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.derived import remembered
 from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.results.store.lag import lag_bound
 from splitbrain.experiments.text.short_amounts import short_amount
 
 TITLE = "time served"
@@ -38,7 +40,8 @@ def time_served_text(runs: Sequence[StoredRun]) -> str:
     shares = [share for share in map(time_served_share, runs) if share is not None]
     if not shares:
         return ""
-    text = short_amount(median(shares), "share")
+    bound = lag_bound("uptime", [run.summary for run in runs if run.summary])
+    text = bounded(short_amount(median(shares), "share"), is_bound=False, lag_bound=bound)
     if differs_enough(ANSWERED, median(shares), min(shares)):
         text += f" (worst seed {short_amount(min(shares), 'share')})"
     return text

@@ -84,7 +84,7 @@ def _print_metrics(out: Console, comparison: Comparison, letter: str, *, by_name
 def _print_percentiles_and_checks(out: Console, comparison: Comparison, letter: str) -> None:
     """The percentiles and unchanged checks of one side and the baseline."""
     titles = (comparison.title(BASELINE), comparison.title(letter))
-    points = [row for row in comparison.shift if row.of == letter]
+    points = words.shown_shift(comparison, letter)
     if points and not comparison.identical:
         out.print()
         for text in picture(points, titles[1], baseline=titles[0], width=out.width):

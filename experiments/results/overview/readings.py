@@ -80,7 +80,7 @@ def metric_text(name: str, runs: Sequence[Metrics], number: Callable[[str, float
 
 
 def summary_text(name: str, summaries: Sequence[Summary | None], number: Callable[[str, float], object]) -> str:
-    """The `metric_text` of some runs, which is a bound if it is mostly lag: `under 12 ms`."""
+    """The `metric_text` of some runs, which is a bound if lag leaves it open: `under 12 ms`."""
     runs = [summary.metrics if summary else {} for summary in summaries]
     values = with_lag_bound(over_runs(name, runs), name, [summary for summary in summaries if summary])
     return _text(name, values, runs, number)

@@ -232,7 +232,7 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     lag_factors: dict[str, float] = {}  # by metric, the most by which the machine's lag has multiplied it
     lag_margin_ms: float | None = None  # the most that it has added to any other time; None: not measured
     lag_nears_timeout: bool = False  # whether hosts were late by a good part of the clients' timeout
-    lagging_users: tuple[UserGroup, ...] = ()  # those whose usual wait is mostly lag
+    lagging_users: tuple[UserGroup, ...] = ()  # those whose usual wait the lag leaves open
     first_start_losses: tuple[FirstStartLoss, ...] = ()
     keeps_last_write: bool = False  # a store drops siblings by design; only metrics call the reads that lack them stale
     lacking: tuple[Lacking, ...] = ()

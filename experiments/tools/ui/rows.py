@@ -91,7 +91,7 @@ class Row(NamedTuple):
         return median(values) if values else None
 
     def is_bound(self, metric: str) -> bool:
-        """Whether a metric's median is only a bound: a lower one, or one that is mostly the machine's lag."""
+        """Whether a metric's median is only a bound: a lower one, or one that the machine's lag leaves open."""
         for entry in self.entries:
             if metric in entry.bounds or metric in entry.lag_bounds:
                 values = self.over_seeds(metric)

@@ -5,6 +5,7 @@ from math import exp, log
 
 from splitbrain.experiments.compare import words as wording
 from splitbrain.experiments.compare.answer import verdict as answer
+from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
 from splitbrain.experiments.compare.answer.outcome import Outcome, verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow, ShiftRow
 from splitbrain.experiments.define.plan import Plan
@@ -69,10 +70,11 @@ def requested(comparison: Comparison) -> list[Child]:
 def details(comparison: Comparison) -> list[Markup]:
     """The details of a comparison, collapsed."""
     users = every_user(comparison)
+    has_shift = any(wording.shown_shift(part, of) for part, of in comparison.tables)
     return [
         *([collapsed("groups", "All users", users)] if users else []),
         collapsed("changes", "Changes, with their intervals", _changes(comparison)),
-        *([collapsed("shift", "Change in latency by percentile", _shift(comparison))] if comparison.shift else []),
+        *([collapsed("shift", "Change in latency by percentile", _shift(comparison))] if has_shift else []),
         what_differs(comparison),
     ]
 
@@ -89,6 +91,8 @@ def _folded(comparison: Comparison, summary: str, lines: Child) -> Child:
 
 def _state(comparison: Comparison) -> tuple[State, str]:
     """The state and the short title of the result banner."""
+    if fabric_sentences(comparison):
+        return "ok", "Two fabrics"
     outcomes = {side.outcome for side in verdicts_of(comparison)}
     if len(outcomes & {"better", "worse", "trade"}) > 1:
         return "unsure", "Better and worse"
@@ -201,7 +205,7 @@ def _shift(comparison: Comparison) -> Markup:
     pictures = [
         h("figure", h("figcaption", h("h3", _against(part, of))), _shift_picture(rows))
         for part, of in comparison.tables
-        if (rows := [row for row in part.shift if row.of == of])
+        if (rows := wording.shown_shift(part, of))
     ]
     return h(
         "div",
@@ -276,8 +280,7 @@ def _shift_table(comparison: Comparison, of: str) -> Child:
             if row.low is None or row.high is None
             else f"{wording.relative(row.low)} to {wording.relative(row.high)}",
         ]
-        for row in comparison.shift
-        if row.of == of
+        for row in wording.shown_shift(comparison, of)
     ]
     head = ["percentile", comparison.title("a"), comparison.title(of), "change", "95% interval"]
     return table(head, cells, figures=1) if cells else None

@@ -41,8 +41,9 @@ def print_comparison(
     """
     width = whole_width(out)
     print_lines(out, _wrapped(facts(comparison, full=full), width))
-    is_all_in_sentences = not full and gate is None and fabric_sentences(comparison)
-    for title, table in () if is_all_in_sentences else shown_tables(comparison, full=full, gate=gate):
+    has_tables = full or gate is not None or not fabric_sentences(comparison)
+    tables = shown_tables(comparison, full=full, gate=gate) if has_tables else []
+    for title, table in tables:
         print_lines(out, (Text(), *_wrapped([title], width, "bold")))
         short = _short_names(comparison, table)
         if short:

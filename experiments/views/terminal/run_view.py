@@ -343,7 +343,7 @@ def _statistics_line(summary: Summary) -> str:
 
 
 def cell_in(metrics: Mapping[str, float], name: str, summary: Summary | None) -> str:
-    """The `cell` of one of a run's metrics, marked if it is a lower bound, or mostly the lag in its summary."""
+    """The `cell` of one of a run's metrics, marked if it is a lower bound, or open by the lag in its summary."""
     is_bound = name in metrics and is_lower_bound(name, metrics)
     word = lag_bound(name, [summary]) if summary else ""
     return bounded(cell(name, metrics.get(name)), is_bound=is_bound, lag_bound=word)

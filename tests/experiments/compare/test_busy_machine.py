@@ -97,11 +97,13 @@ def test_a_side_is_not_worse_while_lag_may_hide_its_gain(tmp_path):
     assert gate_of(comparison, "worse").outcome == "failed"
 
 
-def test_an_open_number_gets_no_change_and_no_sentence(tmp_path):
-    idle, stopped = side("idle", tmp_path, seeds=1), side("stopped", tmp_path, stalls(1_200, 1_200), seeds=1)
+@pytest.mark.parametrize(("keys", "share"), [({}, "availability"), (CLOSED_LOOP, "share served")])
+def test_an_open_number_gets_no_change_and_no_sentence(keys, share, tmp_path):
+    idle = side("idle", tmp_path, seeds=1, **keys)
+    stopped = side("stopped", tmp_path, stalls(1_200, 1_200), seeds=1, **keys)
     comparison = compare_sides([idle, stopped])
     rows = {row.subject: row.texts["b"] for row in usual_numbers(comparison, [comparison], **ALL_ROWS)}
-    for subject in ("availability", "throughput", "latency p99"):
-        assert rows[subject].startswith(("at least", "under"))
+    for subject in (share, "throughput"):
+        assert rows[subject].startswith("at least")
         assert "(" not in rows[subject]
     assert sentence(*verdicts_of(comparison)) == "These runs don't show whether idle and stopped differ."

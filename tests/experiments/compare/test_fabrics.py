@@ -53,8 +53,30 @@ def test_a_number_that_lag_leaves_open_neither_agrees_nor_differs():
 def test_each_design_gets_a_sentence_unless_they_are_many():
     assert [text[:6] for text in verdict_sentences(compared({}, variants="xy"))] == ["x: the", "y: the"]
     assert verdict_sentences(compared({}, variants="vwxyz")) == [
-        "No difference between the simulator and Ray shows in 5 of 5 cases."
+        "In 5 of 5 cases, the simulator and Ray agree in everything."
     ]
+    count, *differing, rest = verdict_sentences(compared({"latency_p50_ms": 200}, variants="uvwxyz"))
+    assert (count[:15], len(differing), rest) == ("In 0 of 6 cases", 4, "`--full` also has y and z.")
+
+
+def test_a_difference_in_a_few_seeds_is_no_agreement():
+    def run(seed, fabric, *, is_harmed, fails):
+        metrics = USUAL | ({"availability": 0.4, "writes_lost": 2} if is_harmed else {})
+        return stored(seed, metrics, fabric=fabric, verdicts={"set": not fails})
+
+    sim = [run(seed, "sim", is_harmed=False, fails=seed < 1) for seed in range(8)]
+    ray = [run(seed, "ray", is_harmed=seed < 3, fails=True) for seed in range(8)]
+    (text,) = verdict_sentences(compare_sides([Runs("sim", sim), Runs("ray", ray)]))
+    assert text.endswith(
+        "they differ in check set (failed in 1 of 8 and failed in 8 of 8), availability (80% and 40%) in 3 of 8 runs "
+        "and lost or lagging writes (0 and 2) in 3 of 8 runs."
+    )
+
+
+def test_a_variant_that_ran_on_one_fabric_only_is_left_out():
+    sim = [stored(1, USUAL, variant="x"), stored(1, USUAL, variant="y", duration_ns=10**9)]
+    comparison = compare_sides([Runs("sim", sim), Runs("ray", [stored(1, USUAL, variant="x", fabric="ray")])])
+    assert "agree in availability" in verdict_sentences(comparison)[0]
 
 
 def test_another_setting_makes_it_a_comparison_of_designs():

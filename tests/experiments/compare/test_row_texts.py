@@ -37,7 +37,7 @@ def comparison_of(*rows, **fields):
         (BY_DIFFERENCES | {"ratio": None}, "+4 ms", "-1 ms to +7 ms"),
         ({"method": "differences", "difference": 4.0, "low": None}, "+25.0%", ""),
         (OF_SHARE | {"unit": "share"}, "-1.50 pt", "-2.00 pt to 0.00 pt"),
-        ({"spread_b": OverSeeds(20, 18, 22, 5, 5, lag_bound=UNDER)}, "", "+10.0% to +40.0%"),
+        ({"spread_b": OverSeeds(20, 18, 22, 5, 5, lag_bound=UNDER)}, "", ""),
         ({"medians_disagree": True, "p": 0.05}, "", ""),
         ({"medians_disagree": True, "word": OPEN, "p": 0.06}, "+25.0%", "+10.0% to +40.0%"),
         ({"medians_disagree": True, "word": OPEN, "p": 0.06, "looks": "worse"}, "", "+10.0% to +40.0%"),

@@ -107,7 +107,7 @@ def rate_text(rate_ops_s: float | None) -> str:
 def range_text(latencies_ms: Sequence[float], *, has_lag: bool = False, apart: float = APART) -> str:
     """The range of some latencies, `180 to 400 ms`; or only the highest, `1.4 s`, if they are close.
 
-    With `has_lag`, some are mostly due to the machine's lag, so that only a bound is known: `under 400 ms`.
+    With `has_lag`, the machine's lag leaves some open, so that only a bound is known: `under 400 ms`.
     They are close unless one is `apart` times another.
     """
     highest = latency_text(max(latencies_ms))
