@@ -17,6 +17,7 @@ from splitbrain.experiments.views.blocks.worst_places import worst_place_block
 from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.scenarios.table import harm_table
+from splitbrain.experiments.views.tables.summary import with_summary
 from splitbrain.experiments.views.tables.table import HarmRow, HarmTable
 
 T = TypeVar("T")
@@ -65,7 +66,10 @@ def _design_harms(
         rows = [table.rows[index] for index in indexes]
         runs_by_letter = {row.letter: _runs_of(row) for row in rows}
         harms = _of_scenarios(runs_by_letter) if has_failures else of_schedules(runs_by_letter)
-        all_harms.append(DesignHarms(rows, corner, harms._replace(designs=tuple(names[index] for index in indexes))))
+        named = harms._replace(designs=tuple(names[index] for index in indexes))
+        if named.lag:  # that line names the designs
+            named = with_summary(named, [run for runs in runs_by_letter.values() for run in runs])
+        all_harms.append(DesignHarms(rows, corner, named))
     return all_harms
 
 

@@ -129,6 +129,6 @@ def test_an_expectation_on_a_group_names_a_machine_that_was_too_small(plan: Plan
         summary = msgspec.structs.replace(summary, too_small=variant == "b")
         group.append((msgspec.structs.replace(planned, group_expect=lines), summary))
     assert [(line.holds, line.reason) for line in judge_group(group)] == [
-        ("unknown", "b.availability is at least 90%: the machine was too small to tell more"),
+        ("unknown", "b.availability is 90% to 100%: the machine was too small to tell more"),
         (True, msgspec.UNSET),
     ]
