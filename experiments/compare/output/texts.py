@@ -35,7 +35,7 @@ def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
 
 def _differences(comparison: Comparison) -> str:
     """A clause on what differs: the settings, or else the user's files, or else anything, such as the commit."""
-    differences = [difference for difference in comparison.differs if difference.path not in NO_SETTINGS]
+    differences = list(filter(_is_worth_naming, comparison.differs))
     if not differences:
         if files := _edited_files(comparison):
             return f"the runs differ in {words.listed(files)}"
@@ -48,6 +48,12 @@ def _differences(comparison: Comparison) -> str:
     if len(paths) > MOST_SETTINGS:
         paths = [path.partition(".")[0] for path in paths]
     return f"the runs differ in {words.listed(list(dict.fromkeys(paths)))}"
+
+
+def _is_worth_naming(difference: Difference) -> bool:
+    """False for what only identifies runs, and for a library that one side's runs did not need."""
+    is_not_installed = difference.kind == "environment" and None in difference.values.values()
+    return difference.path not in NO_SETTINGS and not is_not_installed
 
 
 def _path_with_values(difference: Difference, sides: Sequence[Side]) -> str:

@@ -51,8 +51,19 @@ def versions() -> dict[str, str]:
         installed = {
             name.lower(): version for name, _, version in parts
         } | installed  # the first on the path is the one imported
+    if "splitbrain" not in installed and (version := _version_of_checkout()):
+        installed["splitbrain"] = version
     libraries = {name: installed[name] for name in LIBRARIES if name in installed}
     return {"python": platform.python_version()} | libraries
+
+
+def _version_of_checkout() -> str:
+    """Of a checkout that runs without being installed, as the demo's first run does; empty outside one."""
+    from configparser import ConfigParser  # lazy: splitbrain is nearly always installed
+
+    setup = ConfigParser()
+    setup.read(Path(__file__).resolve().parents[3] / "setup.cfg", encoding="utf-8")
+    return setup.get("metadata", "version", fallback="")
 
 
 @cache

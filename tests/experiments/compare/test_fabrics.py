@@ -1,5 +1,8 @@
 """Two sides that differ only in their fabric agree or differ, and keep their outcome and their gate."""
 
+import sys
+import sysconfig
+
 import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import PLAN, stored
@@ -7,7 +10,9 @@ from support.stores.compared_runs import PLAN, stored
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.verdict import outcome_records, verdict_sentences
+from splitbrain.experiments.compare.output.texts import facts
 from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.origin import versions
 
 USUAL = {"availability": 0.8, "latency_p50_ms": 100, "stale_reads_share": 0.5, "writes_lost": 0}
 
@@ -82,3 +87,14 @@ def test_a_variant_that_ran_on_one_fabric_only_is_left_out():
 def test_another_setting_makes_it_a_comparison_of_designs():
     other = replace(PLAN.system, settings=PLAN.system.settings | {"pre_vote": True})
     assert "agree" not in " ".join(verdict_sentences(compared({}, system=other)))
+
+
+def test_the_demos_first_run_is_of_the_same_release_although_nothing_was_installed(monkeypatch):
+    installed = versions()
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "path", [sysconfig.get_path("stdlib")])
+        from_source = versions.__wrapped__()
+    assert from_source["splitbrain"] == installed["splitbrain"]
+    sides = [Runs("sim", [stored(1, USUAL, versions=from_source)])]
+    sides.append(Runs("ray", [stored(1, USUAL, versions=installed, fabric="ray")]))
+    assert facts(compare_sides(sides))[0].endswith("the runs differ in fabric")
