@@ -30,7 +30,7 @@ class _Item(NamedTuple):
 
 def fabric_sentences(comparison: Comparison) -> list[str]:
     """A sentence for each variant, scenario or matrix point; none unless there are two sides on two fabrics."""
-    fabrics = _fabrics_of_equal_designs(comparison)
+    fabrics = compared_fabrics(comparison)
     if not fabrics:
         return []
     items_by_point = {
@@ -47,7 +47,7 @@ def fabric_sentences(comparison: Comparison) -> list[str]:
     return sentences
 
 
-def _fabrics_of_equal_designs(comparison: Comparison) -> str:
+def compared_fabrics(comparison: Comparison) -> str:
     """`the simulator and Ray`; empty if the runs that are compared differ in anything else."""
     if len(comparison.sides) != 2 or not comparison.runs:
         return ""

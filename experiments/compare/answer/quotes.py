@@ -57,10 +57,8 @@ def _contrasts(comparison: Comparison, part: Comparison, letter: str, finding: F
     elif measure is measures.MEDIAN and finding.has_others and not finding.when:  # its own are of only some users
         yield contrasts.median_latencies(part, letter)
     elif measure in (measures.DOWNTIME, measures.SERVED, measures.ANSWERED, measures.FAILED, measures.REFUSED):
-        baseline_totals, side_totals = (
-            totals_of_side(comparison, part, BASELINE),
-            totals_of_side(comparison, part, letter),
-        )
+        baseline_totals = totals_of_side(comparison, part, BASELINE)
+        side_totals = totals_of_side(comparison, part, letter)
         if baseline_totals is None or side_totals is None:
             return
         if measure in (measures.DOWNTIME, measures.SERVED):

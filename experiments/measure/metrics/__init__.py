@@ -15,6 +15,7 @@ each: `elections[group=7]`. A metric without data is None. So is one whose assum
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import product
+from math import isfinite
 
 import msgspec
 
@@ -126,6 +127,11 @@ def measure(recording: Recording, views: Mapping[str, Recording] | None = None) 
         views: what `by_service` gives for this recording, if the caller has it already.
     """
     return measure_with_reasons(recording, views)[0]
+
+
+def storable(measured: Mapping[str, float | None]) -> dict[str, float]:
+    """The metrics that a summary keeps: those with a finite value."""
+    return {name: value for name, value in measured.items() if value is not None and isfinite(value)}
 
 
 def measure_with_reasons(

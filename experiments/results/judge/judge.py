@@ -1,6 +1,5 @@
 """Judges a run: its checkers, its metrics, its expectations, and whether it passes overall."""
 
-import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any
@@ -12,7 +11,7 @@ from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.measure.metrics import measure_with_reasons
+from splitbrain.experiments.measure.metrics import measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.metrics.phases import why_no_phase
 from splitbrain.experiments.measure.metrics.reading import is_open_downtime
@@ -91,7 +90,7 @@ def judge_run(
         verdicts[CLIENTS] = unanswered
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
     measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
-    metrics = {name: value for name, value in measured.items() if value is not None and math.isfinite(value)}
+    metrics = storable(measured)
     without_lag = lag_in(impact_of(metrics), metrics, too_small=True).best_values() if too_small and plan.expect else {}
     run = expect.GroupRun(None, (), measured, verdicts, without_lag=without_lag)
     reasons = _why_unusable(run, no_value | _missing_phases(plan.expect, measured))

@@ -1,7 +1,5 @@
 """Measures a run that was stopped before it was summed up. That happens in memory, each time that it is read."""
 
-import math
-
 from msgspec.structs import replace
 
 from splitbrain.experiments.results.store import StoredRun, Summary, load_recording
@@ -17,14 +15,14 @@ def with_metrics(run: StoredRun) -> StoredRun:
     """
     if run.state in ("running", "complete") or (run.summary is not None and run.summary.metrics):
         return run
-    from splitbrain.experiments.measure.metrics import measure_with_reasons  # lazy: few runs were stopped
+    from splitbrain.experiments.measure.metrics import measure_with_reasons, storable  # lazy: few runs were stopped
     from splitbrain.experiments.measure.recording.services import by_service  # lazy: as above
 
     recording = load_recording(run.path)
     if not recording.history:
         return run
     measured, no_value = measure_with_reasons(recording, by_service(recording))
-    metrics = {name: value for name, value in measured.items() if value is not None and math.isfinite(value)}
+    metrics = storable(measured)
     if not recording.traffic.sent:
         metrics = {name: value for name, value in metrics.items() if not name.startswith(OF_TRAFFIC)}
     return replace(run, summary=replace(run.summary or _unjudged(run), metrics=metrics, no_value=no_value))

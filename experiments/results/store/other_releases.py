@@ -1,10 +1,8 @@
 """Runs that another release has recorded, whose definitions of metrics may differ."""
 
-from math import isfinite
-
 from msgspec.structs import replace
 
-from splitbrain.experiments.measure.metrics import measure
+from splitbrain.experiments.measure.metrics import measure, storable
 from splitbrain.experiments.results.store import StoredRun, load_recording
 from splitbrain.experiments.results.store.origin import ENGINE, versions
 
@@ -22,6 +20,5 @@ def release_of(run: StoredRun) -> tuple[str | None, int]:
 def measured_anew(run: StoredRun) -> StoredRun:
     """A complete run with its metrics by today's definitions. Raises StoreError if it can't be read."""
     assert run.summary is not None, "a complete run has one"
-    measured = measure(load_recording(run.path))
-    metrics = {name: value for name, value in measured.items() if value is not None and isfinite(value)}
+    metrics = storable(measure(load_recording(run.path)))
     return replace(run, summary=replace(run.summary, metrics=metrics))

@@ -5,7 +5,7 @@ from math import exp, log
 
 from splitbrain.experiments.compare import words as wording
 from splitbrain.experiments.compare.answer import verdict as answer
-from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
+from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.answer.outcome import Outcome, verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow, ShiftRow
 from splitbrain.experiments.define.plan import Plan
@@ -91,7 +91,7 @@ def _folded(comparison: Comparison, summary: str, lines: Child) -> Child:
 
 def _state(comparison: Comparison) -> tuple[State, str]:
     """The state and the short title of the result banner."""
-    if fabric_sentences(comparison):
+    if compared_fabrics(comparison):
         return "ok", "Two fabrics"
     outcomes = {side.outcome for side in verdicts_of(comparison)}
     if len(outcomes & {"better", "worse", "trade"}) > 1:

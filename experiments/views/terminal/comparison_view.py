@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
+from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
@@ -41,7 +41,7 @@ def print_comparison(
     """
     width = whole_width(out)
     print_lines(out, _wrapped(facts(comparison, full=full), width))
-    has_tables = full or gate is not None or not fabric_sentences(comparison)
+    has_tables = full or gate is not None or not compared_fabrics(comparison)
     tables = shown_tables(comparison, full=full, gate=gate) if has_tables else []
     for title, table in tables:
         print_lines(out, (Text(), *_wrapped([title], width, "bold")))
