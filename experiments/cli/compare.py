@@ -19,7 +19,6 @@ from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.answer.more_seeds import Options
-from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
 from splitbrain.experiments.compare.sides.pairing import NewestRuns
 from splitbrain.experiments.results.store.filters import NO_FILTER
@@ -28,6 +27,7 @@ from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.views.designs.document import document_of
 from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 from splitbrain.experiments.views.terminal.output import (

@@ -23,9 +23,7 @@ from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.results.overview.broken import untested_in
-from splitbrain.experiments.results.overview.fitting import print_lines
 from splitbrain.experiments.results.overview.readings import DOWNTIME
-from splitbrain.experiments.results.overview.tradeoff import LATENCY, chart_points, points_of, tradeoff_lines
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.results.survival.calm_runs import measured_together
@@ -46,7 +44,9 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.text.short_path import near
+from splitbrain.experiments.views.overview.tradeoff import LATENCY, chart_points, points_of, tradeoff_lines
 from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.group_view import print_group
 from splitbrain.experiments.views.terminal.harms_view import width_of
 from splitbrain.experiments.views.terminal.output import (

@@ -12,9 +12,9 @@ from splitbrain.experiments.compare.answer.clients import client_warnings
 from splitbrain.experiments.compare.answer.gaps import unequal_faults
 from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_means, notes_on_small_machines
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
+from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics, shown_metrics
-from splitbrain.experiments.compare.output.harm_tables import harm_tables
 from splitbrain.experiments.compare.parts import Scope
 from splitbrain.experiments.compare.sides.all_pairs import AllPairs, identical_scenarios, pair_sides
 from splitbrain.experiments.compare.sides.pairing import (

@@ -367,6 +367,6 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     def to_json(self) -> dict[str, Any]:
         """The comparison as plain values, which `compare --json` prints."""
-        from splitbrain.experiments.compare.output.plain_values import plain_values  # it imports this module
+        from splitbrain.experiments.compare.plain_values import plain_values  # it imports this module
 
         return plain_values(self.with_released_titles())

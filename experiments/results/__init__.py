@@ -4,7 +4,7 @@ meters/     the counters and gauges that Prometheus gets, also during the run
 survival/   the table of designs under scenarios
 anomalies/  a failed check, as the operations that show it
 periods/    what users got in each period of a run
-overview/   the rows and strips with which every screen and page begins
+overview/   the rows with which every screen and page begins
 harms/      who a fault harmed, how, for how long and why, and the words for it
 judge/      applies the checkers, metrics and expectations to a recording
 store/      run folders on disk: their files, tables, index and cache

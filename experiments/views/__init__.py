@@ -8,6 +8,8 @@ designs/    the tables of a comparison, and its JSON
 blocks/     for many designs, a table of numbers for each period or scenario
 scenarios/  the words and the layout of the table of scenarios
 periods/    those of the table of periods
-tables/     the rows and cells that these two share
+overview/   what screens and pages show beside those tables
+strips/     charts over time, made of characters
+tables/     the rows and cells that tables share, and the layout of all tables in a terminal
 reference/  the texts of `splitbrain explain`, and the generator of the manual's reference
 """

@@ -6,11 +6,11 @@ from pathlib import Path
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.user_classes import has_user_code
 from splitbrain.experiments.results.judge.claims import JudgedClaim
-from splitbrain.experiments.results.overview import claim_words
 from splitbrain.experiments.results.store import StoreError, open_run
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run.equal_runs import key_of
 from splitbrain.experiments.tools.learn.claims.runs import Runs, needs_another_try
+from splitbrain.experiments.views.overview import claim_words
 
 LINES = 30
 BOUNDS = claim_words.BOUNDS

@@ -11,12 +11,12 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.judge import Judged
 from splitbrain.experiments.results.overview.broken import all_broken
-from splitbrain.experiments.results.overview.claim_words import measured_text
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.views.exporters.grafana.panels import BUCKET_SERIES
 from splitbrain.experiments.views.exporters.grafana.promql import WINDOW
+from splitbrain.experiments.views.overview.claim_words import measured_text
 from splitbrain.experiments.views.report import bundle, changes, side_sections, verdicts
 from splitbrain.experiments.views.report.charts import Key
 from splitbrain.experiments.views.report.comparison_page import Drawn, sides_of_group, sides_page

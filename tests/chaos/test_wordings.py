@@ -16,7 +16,7 @@ from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.recorder import fault_record, record
 from splitbrain.experiments.results.harms.causes.conditions import _stalls
-from splitbrain.experiments.results.harms.table.step_titles import _written_title
+from splitbrain.experiments.results.harms.cells.step_titles import _written_title
 from splitbrain.experiments.results.judge.shortfalls import _of_hits, _of_stops
 from splitbrain.experiments.results.overview.fault_words import PLACEHOLDER, fault_title, title_of_target
 from splitbrain.experiments.results.store.timeline import FaultSteps

@@ -20,12 +20,12 @@ from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Req
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.overview.strips import strips_of
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import FaultSteps, LeaderSteps, UserGroup
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.periods.table import shown_periods
+from splitbrain.experiments.views.strips.timeline import strips_of
 from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.plain_console import PlainConsole
 from splitbrain.experiments.views.terminal.screen import print_screen

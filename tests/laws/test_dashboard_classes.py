@@ -14,7 +14,7 @@ from support.outside.real_prometheus import prometheus
 from support.stores.live_samples import live_series
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.table.series import series_of
+from splitbrain.experiments.results.harms.series import series_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY, ENDED_FAMILY
 from splitbrain.experiments.results.store.harms import DELIVERY
 

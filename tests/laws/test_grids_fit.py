@@ -19,11 +19,11 @@ from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.define.plan.short_names import short_values
 from splitbrain.experiments.results.overview.broken import all_broken
-from splitbrain.experiments.results.overview.fitting import height
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
+from splitbrain.experiments.views.terminal.fitting import height
 from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.group_view import side_by_side
 from splitbrain.experiments.views.terminal.output import console

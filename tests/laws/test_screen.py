@@ -7,8 +7,8 @@ from hypothesis import strategies as st
 import splitbrain
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.overview.strips import strips_of
 from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.views.strips.timeline import strips_of
 
 FEW = settings(max_examples=max(3, settings().max_examples // 20), deadline=None)
 FAULTS = [{"crash": {"nodes": "n1"}}, {"pause": {"nodes": ["n1", "n2"]}}, {"region_cut": {"region": "us-east-2"}}]

@@ -8,7 +8,8 @@ from rich.table import Table
 from rich.text import Text
 
 from splitbrain.experiments.results.judge.claims import JudgedClaim, combined
-from splitbrain.experiments.results.overview.claim_words import (
+from splitbrain.experiments.tools.learn.claims.judged import JudgedRow
+from splitbrain.experiments.views.overview.claim_words import (
     KINDS,
     claim_word,
     condition_text,
@@ -16,7 +17,6 @@ from splitbrain.experiments.results.overview.claim_words import (
     notes,
     subject_text,
 )
-from splitbrain.experiments.tools.learn.claims.judged import JudgedRow
 from splitbrain.experiments.views.terminal.output import plain_table
 
 STYLES = {"holds": "green", "disagrees": "yellow", "unjudged": "red"}

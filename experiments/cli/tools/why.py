@@ -19,11 +19,11 @@ from splitbrain.experiments.cli.tools.why_view import document_of, print_tables
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.selection import Selection, only_name
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.overview.fitting import print_lines
 from splitbrain.experiments.run.request import Changes
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
 from splitbrain.experiments.tools.search.counterexample.omissions import Omissions
 from splitbrain.experiments.tools.search.counterexample.why_table import MOST_SEEDS, WhyTable, table_of
+from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.output import Answer, answering, console, is_json_output, store_option
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 

@@ -12,19 +12,19 @@ from splitbrain.experiments.compare.answer.clauses import clause
 from splitbrain.experiments.compare.answer.main_findings import worth_a_clause
 from splitbrain.experiments.compare.answer.sentences import sentence
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.final_state import final_statements
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses
-from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.tools.debug.advice.design import Design
 from splitbrain.experiments.tools.debug.advice.events import Event, events_of
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
 from splitbrain.experiments.tools.debug.advice.trials import Advice, MeasuredDesign, Trial, advice_for, values_text
+from splitbrain.experiments.views.periods.commands import OUTCOMES
+from splitbrain.experiments.views.periods.final_state import final_statements
 from splitbrain.experiments.views.tables.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
 from splitbrain.experiments.views.tables.summary import NOT_CHECKED
 from splitbrain.experiments.views.tables.table import CALM, HarmCell
+from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
 from splitbrain.experiments.views.terminal.output import Answer
 
 FAULTS = "under faults"

@@ -10,9 +10,7 @@ from rich.text import Text
 
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses
 from splitbrain.experiments.results.harms.cells.words import in_runs_entry, spaced
-from splitbrain.experiments.results.overview.fitting import print_lines
 from splitbrain.experiments.text.node_ranges import short_lists
-from splitbrain.experiments.text.text_table import TextTable
 from splitbrain.experiments.tools.search.counterexample.counts import (
     COUNT_OF_WAIT,
     FAILED,
@@ -26,6 +24,8 @@ from splitbrain.experiments.tools.search.counterexample.why_table import WhyRow,
 from splitbrain.experiments.views.periods.at_the_end import NO_WRITE_LOST
 from splitbrain.experiments.views.tables.layout import wrapped
 from splitbrain.experiments.views.tables.summary import NOT_CHECKED
+from splitbrain.experiments.views.tables.text_table import TextTable
+from splitbrain.experiments.views.terminal.fitting import print_lines
 
 ALIKE_TIMES = 0.8  # if some users had a lower share of the longest time without answers, the entry is a range
 SLOW_NOTE = "Slow answers took at least twice their usual time, as in an outage; their wait is their median."

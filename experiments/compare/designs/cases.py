@@ -16,8 +16,8 @@ from splitbrain.experiments.results.harms.cells.design_cell import (
     at_the_end,
 )
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
+from splitbrain.experiments.results.harms.cells.step_titles import titles_of
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.step_titles import titles_of
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Harm
 

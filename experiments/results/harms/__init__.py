@@ -18,5 +18,5 @@ Each line imports only those above it. `experiments/results/store/harms.py` has 
   severity.py    how bad a harm is (main_cause.py: its cause, from those of its requests)
   runs.py        a run's evidence, and its calm run
   cells/         the harms of one design over its seeds, and the words that views share
-  table/         the titles of steps, and the strips
+  series.py      a run's requests by class over time, for strips and charts (shares.py: the harmed share of them)
 """

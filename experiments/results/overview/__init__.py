@@ -6,17 +6,12 @@ results.py        the overview of a run or a group
 cell.py           the cell and the row of all views
 readings.py       a metric over the seeds
 user_rows.py      the overview's rows on answers, latencies and errors
-metric_lines.py   the rows that `run` shows
-grid.py           rows as a table in the terminal
-fitting.py        the size of a screen
-heads.py          a design's name with the regions of its first leaders
 margins.py        the margin that stands beside a downtime
 check_results.py  a check's result, together with what the file expects of it
 broken.py         the checks and expectations that did not pass
-expectations.py   an expectation in words (measured.py: what it measured; claim_words.py: the same for a claim)
+expectations.py   an expectation in words (measured.py: what it measured)
 caveats.py        notes on what a metric leaves out
 formatting.py     durations, sizes and the values of metrics as text
-strips.py         the faults, the users and the leader over time (user_strips.py: the lines of the users)
 fault_words.py    a fault's title (default_wording.py: that of a fault which declares none)
 fault_bars.py     the bars of faults in a timeline (command_records.py: what a summary keeps of commands)
 users.py          what a summary keeps of the table of users (stored.py: adds it to the runs of earlier releases)

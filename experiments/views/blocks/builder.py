@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.results.periods.cell import Cell
@@ -14,6 +13,7 @@ from splitbrain.experiments.views.blocks.by_users import Design
 from splitbrain.experiments.views.blocks.cluster import BlockCell
 from splitbrain.experiments.views.blocks.commands import with_outcomes
 from splitbrain.experiments.views.blocks.usual import usual_groups
+from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable
 
 DOUBTS = ("unknown", "untested")  # the aspects of statements which say that a harm may have gone unseen

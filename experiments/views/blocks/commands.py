@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.views.blocks.block import BLANK, Block, Entry, Group, Remark, single_column
+from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.tables.table import HarmCell
 
 NAME = "command"

@@ -7,13 +7,13 @@ from typing import Any, NamedTuple, TypeVar
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.overview.heads import first_leaders
 from splitbrain.experiments.results.store.derived import remembered_of_summaries
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.results.survival.fault_variants import as_scenario
 from splitbrain.experiments.views.blocks.block import Block, Remark
 from splitbrain.experiments.views.blocks.builder import block_of, released_block
 from splitbrain.experiments.views.blocks.worst_places import worst_place_block
+from splitbrain.experiments.views.overview.heads import first_leaders
 from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.scenarios.table import harm_table

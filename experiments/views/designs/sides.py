@@ -18,10 +18,10 @@ from splitbrain.experiments.compare.answer.main_findings import halves
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
 from splitbrain.experiments.compare.designs.table import has_design_table
-from splitbrain.experiments.compare.output.usual_numbers import NumberRow, Texts, plans_of, usual_numbers
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.words import has_numbers_of
 from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.views.designs.usual_numbers import NumberRow, Texts, plans_of, usual_numbers
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.table import HarmTable, plain_rows

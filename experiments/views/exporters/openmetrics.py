@@ -103,7 +103,7 @@ def series_of(
 
 def _served(recording: Recording, run: str, times_ns: Iterable[int]) -> Iterator[tuple[Key, list[Change]]]:
     """A series for each pool of the table of users. A step without requests is NaN, which a graph shows as a gap."""
-    from splitbrain.experiments.results.overview.served import served_shares  # lazy: it imports numpy
+    from splitbrain.experiments.views.overview.served import served_shares  # lazy: it imports numpy
 
     steps = [Span(*ends) for ends in pairwise(times_ns)]
     for users, shares in served_shares(table_of(before_final_wait(recording)), steps).items():

@@ -9,7 +9,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.classes import Classes
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.table.series import series_in
+from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.impact.run_impact import impact_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
 from splitbrain.experiments.results.store import Summary, open_run

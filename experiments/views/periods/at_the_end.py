@@ -2,9 +2,7 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.results.harms.cells.commands import without_repeated_refusal
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
-from splitbrain.experiments.results.harms.cells.final_state import final_statements
 from splitbrain.experiments.results.harms.cells.loss_proof import (
     counts_lost_records,
     has_all_writes,
@@ -14,6 +12,8 @@ from splitbrain.experiments.results.harms.cells.loss_proof import (
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.statements import grave_statements, passed_checks
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.views.periods.commands import without_repeated_refusal
+from splitbrain.experiments.views.periods.final_state import final_statements
 from splitbrain.experiments.views.tables.table import CHECKS, HarmCell, HarmRow
 
 NO_WRITE_LOST = Statement("no write lost", "fine")

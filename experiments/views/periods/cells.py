@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Iterator, Sequence
 
-from splitbrain.experiments.results.harms.cells.final_state import final_statements
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.words import in_runs, to_the_end
@@ -11,6 +10,7 @@ from splitbrain.experiments.results.harms.severity import GRAVE, is_grave
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.measures import measures_of
 from splitbrain.experiments.views.periods import details
+from splitbrain.experiments.views.periods.final_state import final_statements
 from splitbrain.experiments.views.periods.phrases import AFTER_HEAL, Phrases
 from splitbrain.experiments.views.tables.table import ALL_ANSWERED, NO_HARM, HarmCell
 

@@ -4,8 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.results.harms.cells import cause_words, servers
-from splitbrain.experiments.results.harms.cells.commands import statements_on_commands
+from splitbrain.experiments.results.harms.cells import cause_words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
@@ -16,6 +15,8 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects
+from splitbrain.experiments.views.periods import servers
+from splitbrain.experiments.views.periods.commands import statements_on_commands
 
 NOT_READY = "at the start, not ready when warm_up ended"
 TIMED_OUT = "timed-out"  # the error of a request without an answer

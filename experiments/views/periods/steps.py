@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, under_step
+from splitbrain.experiments.results.harms.cells.step_titles import in_force_titles, titles_of
 from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.step_titles import in_force_titles, titles_of
 from splitbrain.experiments.results.periods.table import step_table
 from splitbrain.experiments.views.periods.cells import NO_REQUESTS
 from splitbrain.experiments.views.periods.rows import cells_by_row, problems_of

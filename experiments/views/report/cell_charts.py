@@ -12,8 +12,8 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.table.series import series_in
-from splitbrain.experiments.results.harms.table.shares import shares_of
+from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.views.report.charts import Key, harm_keys, key_entry
 from splitbrain.experiments.views.report.harm_areas import HEIGHT, LAYERS, Areas, areas_of
 from splitbrain.experiments.views.report.markup import Markup, h

@@ -19,7 +19,6 @@ from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.broken import untested_in
-from splitbrain.experiments.results.overview.leader_groups import leader_lines
 from splitbrain.experiments.results.overview.results import Overview
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
@@ -28,6 +27,7 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.overview.leader_groups import leader_lines
 from splitbrain.experiments.views.report import changes, first_screen, harms_view, overlay, side_sections, verdicts
 from splitbrain.experiments.views.report.checks_table import checks_table
 from splitbrain.experiments.views.report.design_charts import design_charts

@@ -6,12 +6,12 @@ from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
-from splitbrain.experiments.results.overview.metric_lines import metric_rows
 from splitbrain.experiments.results.overview.results import Overview, overview
 from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.overview.metric_lines import metric_rows
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.report import harms_view
 from splitbrain.experiments.views.report.group_outcome import group_outcome

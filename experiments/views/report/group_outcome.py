@@ -5,14 +5,14 @@ from typing import NamedTuple
 
 from splitbrain.experiments.results.judge.claims import JudgedClaim
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
-from splitbrain.experiments.results.overview.claim_words import (
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.views.overview.claim_words import (
     measured_text,
     notes,
     statement_text,
     subject_text,
     verdict_text,
 )
-from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import table, word

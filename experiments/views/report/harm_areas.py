@@ -5,7 +5,7 @@ from typing import TypeAlias
 
 import numpy as np
 
-from splitbrain.experiments.results.harms.table.shares import Share, Shares
+from splitbrain.experiments.results.harms.shares import Share, Shares
 
 Areas: TypeAlias = dict[str, str]  # an SVG path for each layer that occurs, from the back; a step is 1 wide
 

@@ -6,13 +6,13 @@ from typing import NamedTuple
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.table.series import series_in
-from splitbrain.experiments.results.harms.table.shares import Shares, shares_of
+from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.results.harms.shares import Shares, shares_of
 from splitbrain.experiments.results.impact.run_impact import impact_of
 from splitbrain.experiments.results.impact.runs import with_harms
-from splitbrain.experiments.results.overview.served import users_title
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.views.overview.served import users_title
 
 
 class Strips(NamedTuple):

@@ -5,8 +5,8 @@ from collections.abc import Callable, Sequence
 from splitbrain.experiments.results.harms.cells.words import range_text
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import GRAVE
-from splitbrain.experiments.results.overview.heads import first_leaders
 from splitbrain.experiments.views.designs.sides import ShownTable
+from splitbrain.experiments.views.overview.heads import first_leaders
 from splitbrain.experiments.views.report import words
 from splitbrain.experiments.views.report.cell_charts import CellCharts
 from splitbrain.experiments.views.report.markup import Child, Markup, h

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.users.table import Table
-from splitbrain.experiments.results.harms.table.shares import Shares
+from splitbrain.experiments.results.harms.shares import Shares
 from splitbrain.experiments.results.store.source import Ints
 from splitbrain.experiments.views.report.harm_areas import areas_of, harmed_shares
 from splitbrain.experiments.views.report.harm_strips import Strips

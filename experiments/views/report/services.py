@@ -6,8 +6,8 @@ from typing import NamedTuple
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.services import caller
 from splitbrain.experiments.results.overview.formatting import format_metric, plain
-from splitbrain.experiments.results.overview.services import BY_CALLER, BY_SERVICE, by_service
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.overview.services import BY_CALLER, BY_SERVICE, by_service
 from splitbrain.experiments.views.report.call_graph import Box, picture
 from splitbrain.experiments.views.report.call_steps import steps
 from splitbrain.experiments.views.report.markup import Child, Markup, h

@@ -16,9 +16,9 @@ from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Metrics, as_in_cells, key_metrics, summary_text, value_in
 from splitbrain.experiments.results.overview.stored import with_users
-from splitbrain.experiments.results.overview.surfaces import surfaces
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.what_ran import what_sides_ran
+from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.charts import spread
 from splitbrain.experiments.views.report.distribution import curve_of, measured_waits

@@ -9,7 +9,7 @@ from statistics import median
 
 from splitbrain.experiments.define.plan.plan import last_word
 from splitbrain.experiments.results.overview.formatting import format_metric
-from splitbrain.experiments.results.overview.surfaces import AxisValues, Surface
+from splitbrain.experiments.views.overview.surfaces import AxisValues, Surface
 from splitbrain.experiments.views.report.markup import Markup, h
 
 

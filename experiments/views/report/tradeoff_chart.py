@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.overview.formatting import format_metric
-from splitbrain.experiments.results.overview.tradeoff import LATENCY, STALE, Point, chart_points
+from splitbrain.experiments.views.overview.tradeoff import LATENCY, STALE, Point, chart_points
 from splitbrain.experiments.views.report.axes import Axis, grid_line, linear_ticks
 from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.page import Section

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.output.texts import lines_of
 from splitbrain.experiments.compare.sides.pairing import Side
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.sections import sections_of
@@ -13,6 +12,7 @@ from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.designs.texts import lines_of
 from splitbrain.experiments.views.report.markup import Markup, h
 
 MOST_OPEN = 2  # tables, where the sides share several variants or matrix points

@@ -9,8 +9,8 @@ from functools import partial
 from itertools import groupby
 from math import isclose
 
-from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.results.harms.severity import GRAVE
+from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmRow, HarmTable
 
 CLOSE = 0.2  # two values are close if they differ by at most this share of the larger

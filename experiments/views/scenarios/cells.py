@@ -2,9 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from splitbrain.experiments.results.harms.cells.commands import without_repeated_refusal
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, before_faults, whole, without_faults
-from splitbrain.experiments.results.harms.cells.final_state import final_statements
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.statements import (
@@ -20,6 +18,8 @@ from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
 from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod, RunReader
 from splitbrain.experiments.views.periods import details
 from splitbrain.experiments.views.periods.cells import harm_cell, on_lost_requests, on_users
+from splitbrain.experiments.views.periods.commands import without_repeated_refusal
+from splitbrain.experiments.views.periods.final_state import final_statements
 from splitbrain.experiments.views.scenarios.captions import in_short
 from splitbrain.experiments.views.tables.table import NOT_SEEN, HarmCell
 

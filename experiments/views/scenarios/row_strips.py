@@ -17,8 +17,8 @@ from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
 from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.table.marks import HEAL, keys_of, marks_of
-from splitbrain.experiments.results.harms.table.series import series_in
+from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.views.strips.marks import HEAL, keys_of, marks_of
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow
 
 MOST_STRETCH = 2  # on a scale that grew by more, the harms of short faults would get too few marks

@@ -16,11 +16,11 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from splitbrain.experiments.results.harms.cells import cause_words, words
-from splitbrain.experiments.results.harms.cells.commands import OUTCOMES
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.table.marks import coloured, legend_lines
+from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.scenarios.alike_places import NOT_DRAWN, joined_places, without_harmless_places
 from splitbrain.experiments.views.scenarios.row_strips import RowStrips, row_strips
+from splitbrain.experiments.views.strips.marks import coloured, legend_lines
 from splitbrain.experiments.views.tables.layout import (
     GAP,
     LEAST_CELL,

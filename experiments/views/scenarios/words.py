@@ -3,11 +3,11 @@
 from collections import Counter
 
 from splitbrain.experiments.results.harms.cells.words import length_text
-from splitbrain.experiments.results.overview.heads import first_leaders, head
 from splitbrain.experiments.results.store.what_ran import machine_lines, what_ran, what_ran_in_short
 from splitbrain.experiments.results.survival.names import as_design
 from splitbrain.experiments.results.survival.table import Survival
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.overview.heads import first_leaders, head
 
 
 def size_text(table: Survival) -> str:

@@ -11,9 +11,9 @@ A loss that was found is always in a cell. What else is known goes into one of t
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.harms.cells.loss_proof import has_all_writes, hides_losses
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.views.tables.lag_words import lag_line
 from splitbrain.experiments.views.tables.table import HarmTable
 
 NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."

@@ -8,13 +8,13 @@ from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import has_design_table
-from splitbrain.experiments.compare.output.texts import facts, lines_of
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.designs.texts import facts, lines_of
 from splitbrain.experiments.views.tables.markdown import MEANING as MEANING
 from splitbrain.experiments.views.tables.markdown import escaped, markdown_lines
 

@@ -10,19 +10,19 @@ from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import ShortNames, has_design_table
-from splitbrain.experiments.compare.output.details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
-from splitbrain.experiments.compare.output.details import STYLES as STYLES
-from splitbrain.experiments.compare.output.details import print_details, print_metrics
-from splitbrain.experiments.compare.output.texts import facts
-from splitbrain.experiments.results.overview.fitting import print_lines
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.tables.layout import MOST_NAMES, table_lines, wrapped
 from splitbrain.experiments.views.tables.table import HarmTable
+from splitbrain.experiments.views.terminal.comparison_details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
+from splitbrain.experiments.views.terminal.comparison_details import STYLES as STYLES
+from splitbrain.experiments.views.terminal.comparison_details import print_details, print_metrics
+from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.harms_view import whole_width
 
 MOST_NOTES = 2  # on the first screen; `--full` prints all

@@ -25,8 +25,8 @@ def group_cases(together: GroupJudgement) -> Iterator[Case]:
     """A test case for each expectation and claim of a group."""
     from splitbrain.experiments.results.overview.broken import Broken
     from splitbrain.experiments.results.overview.check_results import result_word  # lazy: --json output needs no words
-    from splitbrain.experiments.results.overview.claim_words import measured_text, verdict_text
     from splitbrain.experiments.results.overview.measured import judged_by
+    from splitbrain.experiments.views.overview.claim_words import measured_text, verdict_text
 
     for line in together.expected:
         broken = Broken(f'the expectation "{line.text}"', result_word(line.holds), judged_by(line, {}))

@@ -20,22 +20,22 @@ from splitbrain.experiments.results.overview.broken import all_broken, broken_li
 from splitbrain.experiments.results.overview.caveats import of_missing_values
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.check_results import PASSED, check_results, checker_of
-from splitbrain.experiments.results.overview.fitting import Lines, print_lines
 from splitbrain.experiments.results.overview.formatting import format_metric
-from splitbrain.experiments.results.overview.grid import by_column, grid
-from splitbrain.experiments.results.overview.leader_groups import leader_lines
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
 from splitbrain.experiments.results.overview.results import named_metrics
-from splitbrain.experiments.results.overview.surfaces import surfaces
 from splitbrain.experiments.results.overview.user_rows import detailed_rows, reason_rows, region_rows
 from splitbrain.experiments.results.store.summary import GroupExpected
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.short_path import near
-from splitbrain.experiments.text.text_table import TextTable
+from splitbrain.experiments.views.overview.leader_groups import leader_lines
+from splitbrain.experiments.views.overview.surfaces import surfaces
+from splitbrain.experiments.views.tables.grid import by_column, grid
+from splitbrain.experiments.views.tables.text_table import TextTable
 from splitbrain.experiments.views.terminal.curves import DRAWN, curves, lines
 from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.fitting import Lines, print_lines
 from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import is_default_store, plain_table
 from splitbrain.experiments.views.terminal.phases_view import print_phases

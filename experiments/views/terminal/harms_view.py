@@ -8,14 +8,14 @@ from rich.text import Text
 
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.cell import Row as MetricRow
-from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
-from splitbrain.experiments.results.overview.heads import first_leaders, head
 from splitbrain.experiments.results.overview.results import axes_of
+from splitbrain.experiments.views.overview.heads import first_leaders, head
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables import layout
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable, plain_rows
 from splitbrain.experiments.views.terminal.ending import Ending
+from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
 
 MOST_SIDE_BY_SIDE = 2  # designs
 NO_ENDING = Ending()

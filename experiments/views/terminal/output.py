@@ -32,7 +32,7 @@ from splitbrain.experiments.text.printable import one_line, printable
 if TYPE_CHECKING:
     from rich.console import Console
 
-    from splitbrain.experiments.text.text_table import TextTable
+    from splitbrain.experiments.views.tables.text_table import TextTable
 
 OK, NOT_OK, BAD_INPUT, FABRIC_FAILED, INTERRUPTED = 0, 1, 2, 3, 130
 STORE_VARIABLE = "SPLITBRAIN_STORE"
@@ -156,7 +156,7 @@ def console(stream: Any) -> "Console":
 
 def plain_table(*columns: str, right: int | None = None) -> "TextTable":
     """A borderless table. Columns from index `right` on are right-aligned, for numbers."""
-    from splitbrain.experiments.text.text_table import TextTable
+    from splitbrain.experiments.views.tables.text_table import TextTable
 
     return TextTable(*columns, right=right)
 

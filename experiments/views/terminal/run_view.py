@@ -38,13 +38,6 @@ from splitbrain.experiments.results.overview.check_results import (
     other_expectations,
     result_word,
 )
-from splitbrain.experiments.results.overview.claim_words import (
-    measured_text,
-    notes,
-    statement_text,
-    subject_text,
-    verdict_text,
-)
 from splitbrain.experiments.results.overview.formatting import format_metric, recovery_text, seconds
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import judged_by, references
@@ -67,6 +60,13 @@ from splitbrain.experiments.results.store.what_ran import Runs, what_ran
 from splitbrain.experiments.text.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.short_path import near
+from splitbrain.experiments.views.overview.claim_words import (
+    measured_text,
+    notes,
+    statement_text,
+    subject_text,
+    verdict_text,
+)
 from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import plain_table, run_label
 from splitbrain.experiments.views.terminal.phases_view import print_phases

@@ -12,19 +12,19 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_not_repeatable
-from splitbrain.experiments.results.harms.cells.final_state import final_statements
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
-from splitbrain.experiments.results.overview.fitting import COLUMNS, LINES, Lines, height, print_lines
-from splitbrain.experiments.results.overview.metric_lines import metric_rows, usual_rows
 from splitbrain.experiments.results.overview.readings import USUAL
 from splitbrain.experiments.results.overview.results import Overview, overview
 from splitbrain.experiments.results.store import StoreError, open_run
 from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.views.overview.metric_lines import metric_rows, usual_rows
+from splitbrain.experiments.views.periods.final_state import final_statements
 from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.fitting import COLUMNS, LINES, Lines, height, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, side_by_side, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import MOST_SIDE_BY_SIDE, PeriodsView, whole_width, width_of
 from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, replay_of

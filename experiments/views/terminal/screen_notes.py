@@ -23,15 +23,15 @@ from splitbrain.experiments.results.overview.check_results import (
     check_results,
     result_word,
 )
-from splitbrain.experiments.results.overview.claim_words import measured_text, verdict_text
 from splitbrain.experiments.results.overview.expectations import expectation_words
-from splitbrain.experiments.results.overview.fitting import Lines
 from splitbrain.experiments.results.overview.measured import judged_by, references
 from splitbrain.experiments.results.overview.results import Overview, named_metrics
 from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.overview.claim_words import measured_text, verdict_text
+from splitbrain.experiments.views.terminal.fitting import Lines
 from splitbrain.experiments.views.terminal.run_view import RED, YELLOW
 
 ByVariant: TypeAlias = Mapping[str, Sequence[Finished]]

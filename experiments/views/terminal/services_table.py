@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from rich.table import Table
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.results.overview.services import BY_SERVICE, by_service
+from splitbrain.experiments.views.overview.services import BY_SERVICE, by_service
 from splitbrain.experiments.views.terminal.output import plain_table
 
 COLUMNS = {f"{title} ms" if name.endswith("_ms") else title: name for title, name in BY_SERVICE.items()}

@@ -8,10 +8,10 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.marks import coloured, legend_lines
-from splitbrain.experiments.results.overview.fitting import COLUMNS, print_lines
-from splitbrain.experiments.results.overview.strips import TWO_LEADERS, Strip, strips_of
 from splitbrain.experiments.results.store.timeline import STEPS
+from splitbrain.experiments.views.strips.marks import coloured, legend_lines
+from splitbrain.experiments.views.strips.timeline import TWO_LEADERS, Strip, strips_of
+from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
 
 
 def print_strips(out: Console, variants: Mapping[str, Sequence[Run]]) -> None:

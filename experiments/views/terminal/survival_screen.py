@@ -16,7 +16,6 @@ from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import Broken, all_broken
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations, result_word
 from splitbrain.experiments.results.overview.expectations import expectation_words
-from splitbrain.experiments.results.overview.fitting import COLUMNS, Lines, print_lines
 from splitbrain.experiments.results.overview.measured import judged_by
 from splitbrain.experiments.results.overview.results import fabrics_text, verdict_of
 from splitbrain.experiments.results.store import Summary
@@ -32,6 +31,7 @@ from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.layout import table_lines, wrapped
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.fitting import COLUMNS, Lines, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import whole_width
 from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, print_claims

@@ -9,11 +9,11 @@ from rich.console import Console
 from splitbrain.experiments.cli.tools.claims_view import print_rows
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.results.judge.claims import JudgedClaim
-from splitbrain.experiments.results.overview.claim_words import KINDS
 from splitbrain.experiments.tools.learn.claims.course import index_page, statement_tables
 from splitbrain.experiments.tools.learn.claims.judged import JudgedRow, document_of
 from splitbrain.experiments.tools.learn.claims.runs import Scope, plans_for
 from splitbrain.experiments.tools.learn.claims.table import CLAIMS
+from splitbrain.experiments.views.overview.claim_words import KINDS
 
 
 def statement(verdict="holds", **fields):

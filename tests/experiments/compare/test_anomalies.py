@@ -10,12 +10,12 @@ from support.stores.compared_runs import PLAN, stored
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.harms.losses.items import ITEMS
 from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.store.harms import VERSION, Harm, Impact, LateTime
 from splitbrain.experiments.results.store.summary import LostClient
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 
 CHANGED = replace(PLAN, system=replace(PLAN.system, settings={**PLAN.system.settings, "pre_vote": True}))
 NONE = [0] * 5

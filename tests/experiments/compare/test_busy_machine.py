@@ -9,7 +9,7 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.sentences import sentence
-from splitbrain.experiments.compare.output.usual_numbers import usual_numbers
+from splitbrain.experiments.views.designs.usual_numbers import usual_numbers
 
 BUSY = stalls(500, 40, count=60, every_ms=45)
 NOW_AND_THEN = stalls(1_500, 40, count=2, every_ms=1_000)

@@ -12,11 +12,11 @@ from splitbrain.experiments.compare.designs.columns import columns_of
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.shown_columns import shown_columns
 from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.compare.output.usual_numbers import _row_of_metric
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end, whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.results.store.summary import Effects, StepRecord
+from splitbrain.experiments.views.designs.usual_numbers import _row_of_metric
 from splitbrain.experiments.views.designs.whole_runs import whole_runs
 
 ODD, EVEN = (3, 9, 1, 5, 8), (3, 9, 4, 1, 6, 8)  # the first, last, smallest, largest and the median of 5 all differ

@@ -14,11 +14,11 @@ from splitbrain.experiments.compare.designs.fewer_answers import answering_fewer
 from splitbrain.experiments.compare.designs.rows import DesignRow, rows_of
 from splitbrain.experiments.compare.designs.values import SeedValue, Value
 from splitbrain.experiments.compare.designs.worst_case import worst_case_column
-from splitbrain.experiments.compare.output.details import print_details
 from splitbrain.experiments.compare.sides.parameters import Difference
 from splitbrain.experiments.compare.users.measures import MEDIAN
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Section, UserRow
 from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.views.terminal.comparison_details import print_details
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 
 

@@ -10,9 +10,9 @@ from support.stores.compared_runs import PLAN, stored
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.verdict import outcome_records, verdict_sentences
-from splitbrain.experiments.compare.output.texts import facts
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.origin import versions
+from splitbrain.experiments.views.designs.texts import facts
 
 USUAL = {"availability": 0.8, "latency_p50_ms": 100, "stale_reads_share": 0.5, "writes_lost": 0}
 

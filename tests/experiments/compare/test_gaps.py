@@ -10,7 +10,7 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.verdict import in_words
-from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 
 KILL = {"places": "servers", "chaos": [{"at": "$start", "for": "$length", "kill": {"nodes": "$place"}}]}
 LENGTHS = st.fixed_dictionaries({"x": st.integers(1, 2)}, optional=dict.fromkeys("yz", st.integers(1, 2)))

@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.verdict import result, verdict_sentences
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.compare.metrics.measuring import OF_STALE_READS
-from splitbrain.experiments.compare.output.junit import junit
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 
 P50 = "latency_p50_ms"
 ANOMALIES = (*OF_STALE_READS, "writes_lost", "writes_missing")

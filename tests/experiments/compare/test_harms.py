@@ -13,10 +13,10 @@ from splitbrain.experiments.compare.answer.doubts import FEW_REQUESTS
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import result, verdict_sentences
-from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.compare.users.stored_tables import table_in_evidence
 from splitbrain.experiments.results.store.users import load_table
 from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 

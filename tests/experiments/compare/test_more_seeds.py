@@ -12,8 +12,8 @@ import splitbrain
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.more_seeds import Options
-from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.run.stored_group import with_seeds
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 
 P99 = "latency_p99_ms"
 NOISY, EQUAL, WORSE = [80, 150, 95], [100, 104, 97], [300, 320, 290]

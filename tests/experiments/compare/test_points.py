@@ -8,9 +8,9 @@ from rich.console import Console
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides, grouped
-from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.report.comparison_page import comparison_page
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 

@@ -6,11 +6,11 @@ from support.stores.compared_runs import compared
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
-from splitbrain.experiments.compare.output.texts import facts
-from splitbrain.experiments.compare.output.usual_numbers import _change_text
 from splitbrain.experiments.compare.sides.pairing import Side
 from splitbrain.experiments.compare.sides.parameters import Difference
 from splitbrain.experiments.measure.over_seeds import UNDER, OverSeeds
+from splitbrain.experiments.views.designs.texts import facts
+from splitbrain.experiments.views.designs.usual_numbers import _change_text
 
 ROW = MetricRow(
     name="latency_p50_ms", of="b", unit="ms", better="lower", shown=True, a=16, b=20, ratio=1.25, low=1.1, high=1.4,

@@ -5,7 +5,7 @@ from support.stores.compared_runs import stored
 from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.output.harm_tables import harm_tables
+from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.sides.all_pairs import identical_scenarios, pair_sides
 from splitbrain.experiments.compare.sides.pairing import match
 from splitbrain.experiments.compare.sides.points import scenario_titles, split_by_point

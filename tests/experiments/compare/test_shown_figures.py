@@ -11,13 +11,13 @@ from support.stores.compared_runs import compared
 
 from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.comparison import ShiftRow
-from splitbrain.experiments.compare.output.details import print_metrics
-from splitbrain.experiments.compare.output.junit import junit
-from splitbrain.experiments.compare.output.picture import picture
-from splitbrain.experiments.compare.output.usual_numbers import NumberRow
 from splitbrain.experiments.compare.users.user_changes import Certainty, Undecided
 from splitbrain.experiments.views.designs.sides import _rows_of_reasons
+from splitbrain.experiments.views.designs.usual_numbers import NumberRow
+from splitbrain.experiments.views.terminal.comparison_details import print_metrics
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_view import _short_names
+from splitbrain.experiments.views.terminal.shift_picture import picture
 
 FIGURES = {"a": "5 ms", "b": "9 ms"}
 SLOWER = Finding("worse", Certainty.SURE, "users", "wait_p50_ms", "p50", FIGURES, (5, 9))

@@ -5,8 +5,8 @@ from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.designs import time_served
-from splitbrain.experiments.compare.output.usual_numbers import usual_numbers
 from splitbrain.experiments.define.plan import WorkloadPlan
+from splitbrain.experiments.views.designs.usual_numbers import usual_numbers
 
 OPEN = WorkloadPlan(called="open", name="register", settings={"rate": 10.0})
 CLOSED = WorkloadPlan(called="closed", name="register", settings={"rate": None})

@@ -13,11 +13,11 @@ from support.stores.made_up_users import Harm, compared, table
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import result
-from splitbrain.experiments.compare.output.junit import junit
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.report.users_view import users_compared
+from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 

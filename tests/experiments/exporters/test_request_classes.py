@@ -16,8 +16,8 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_metrics import live_metrics
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.table.series import series_of
-from splitbrain.experiments.results.harms.table.shares import shares_of
+from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
 from splitbrain.experiments.results.store import find_run
 from splitbrain.experiments.run.execute import Finished

@@ -4,12 +4,12 @@ import pytest
 from support.stores.made_harms import grave, harm, run
 
 from splitbrain.experiments.results.harms.cells.design_cell import whole
-from splitbrain.experiments.results.harms.cells.servers import exits
 from splitbrain.experiments.results.harms.cells.statements import grave_statements
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Exit
 from splitbrain.experiments.views.blocks.usual import usual_groups
 from splitbrain.experiments.views.periods.at_the_end import checks_row
+from splitbrain.experiments.views.periods.servers import exits
 
 # The first, last, smallest and largest differ, and no seed has the median of 5. No two seeds rank alike in both.
 SIZES = (3, 9, 4, 1, 6, 8)

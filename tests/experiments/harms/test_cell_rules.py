@@ -5,14 +5,14 @@ from types import SimpleNamespace
 import pytest
 from support.stores.made_harms import run
 
-from splitbrain.experiments.results.harms.cells.lag_words import _when
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
+from splitbrain.experiments.results.harms.cells.step_titles import _where_in_force
 from splitbrain.experiments.results.harms.runs import Run, calm_runs
-from splitbrain.experiments.results.harms.table.marks import _height_mark
-from splitbrain.experiments.results.harms.table.step_titles import _where_in_force
 from splitbrain.experiments.results.store.harms import InjectedStep, LateTime, StepRow
 from splitbrain.experiments.views.periods.steps import _with_earlier
 from splitbrain.experiments.views.scenarios.row_strips import _common_length_ns, _Times
+from splitbrain.experiments.views.strips.marks import _height_mark
+from splitbrain.experiments.views.tables.lag_words import _when
 
 
 def steps(**begins_ms):

@@ -10,11 +10,11 @@ from splitbrain.cluster.journal import CommandGiven, Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns, command_outcomes
-from splitbrain.experiments.results.harms.cells.commands import statements_on_commands
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects, StepRecord, Summary
 from splitbrain.experiments.views.blocks.builder import block_of
+from splitbrain.experiments.views.periods.commands import statements_on_commands
 
 JOIN = FaultRecord(number=0, fault="add_node", planned_ns=5, injected_ns=5, healed_ns=None, nodes=(2,), detail="n3")
 GIVEN = (5, -1, CommandGiven(0, "add_node", "n3"))

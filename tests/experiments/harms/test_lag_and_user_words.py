@@ -5,9 +5,9 @@ from msgspec.structs import replace
 from support.stores.made_harms import EVERYONE, run, users
 
 from splitbrain.experiments.results.harms.cells import user_names
-from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.store.harms import DELIVERY, LateTime
 from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.views.tables.lag_words import lag_line
 
 
 def late(*spans_ms):

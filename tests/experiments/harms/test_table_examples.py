@@ -1,4 +1,4 @@
-"""The rules of `harms/table` on hand-made input, with a case on each side of each limit."""
+"""The rules of strips and titles on hand-made input, with a case on each side of each limit."""
 
 from types import SimpleNamespace
 
@@ -9,15 +9,16 @@ from support.stores.made_harms import harm, run, users
 from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.define.plan.plan import WorkloadPlan
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.cells import step_titles
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, RequestColumns
-from splitbrain.experiments.results.harms.table import marks, step_titles
-from splitbrain.experiments.results.harms.table.series import series_in
-from splitbrain.experiments.results.harms.table.shares import shares_of
+from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
 from splitbrain.experiments.views.scenarios import row_strips
+from splitbrain.experiments.views.strips import marks
 from splitbrain.experiments.views.tables import layout
 from splitbrain.experiments.views.tables.markdown import escaped
 from splitbrain.experiments.views.tables.summary import ENDED_EARLY, NOT_CHECKED, with_summary

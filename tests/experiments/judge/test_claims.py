@@ -13,8 +13,8 @@ from support.plans.small import plans_of
 
 from splitbrain.experiments.define.plan import ClaimPlan, Plan
 from splitbrain.experiments.results.judge.claims import judge_claims
-from splitbrain.experiments.results.overview.claim_words import values_text
 from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.views.overview.claim_words import values_text
 
 
 def ran(claims: list[ClaimPlan], variant: str | None = None, **metrics: float) -> tuple[Any, Summary]:

@@ -4,8 +4,8 @@ import msgspec
 import pytest
 
 from splitbrain.experiments.results.judge.claims import JudgedClaim, Measured
-from splitbrain.experiments.results.overview.claim_words import condition_text, measured_text, subject_text
 from splitbrain.experiments.tools.learn.claims.statement import custom_statement
+from splitbrain.experiments.views.overview.claim_words import condition_text, measured_text, subject_text
 
 HOLDS = {"id": "C1", "says": "so", "metric": "", "figure": "", "measured": None, "runs": 3, "because": ""}
 HOLDS |= {"verdict": "holds", "declared": "holds"}

@@ -5,11 +5,11 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain.experiments.results.judge.claims import Measured
-from splitbrain.experiments.results.overview.claim_words import with_range
 from splitbrain.experiments.results.overview.formatting import format_metric, recovery_text
-from splitbrain.experiments.results.overview.leader_groups import leader_lines
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, key_metrics, metric_text, over_runs
 from splitbrain.experiments.views.notebook.plots import spread
+from splitbrain.experiments.views.overview.claim_words import with_range
+from splitbrain.experiments.views.overview.leader_groups import leader_lines
 from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.sweep_chart import Dot, sweep_chart
 

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import splitbrain
-from splitbrain.experiments.results.overview.surfaces import surfaces
 from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.report.surfaces import drawn
 
 QUERY, WORKERS = "services.db.database.query", "services.db.database.workers"

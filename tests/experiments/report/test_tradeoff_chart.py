@@ -8,9 +8,9 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.compare.sides.pairing import by_point
-from splitbrain.experiments.results.overview.tradeoff import Point, points_of
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.views.overview.tradeoff import Point, points_of
 from splitbrain.experiments.views.report import breaks
 from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
 from splitbrain.experiments.views.report.tradeoff_chart import LINE_PX, TITLE, tradeoff_chart

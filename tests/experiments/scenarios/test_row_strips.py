@@ -6,8 +6,8 @@ from support.stores.made_evidence import Step, impact_of, made, outage
 from support.stores.made_harms import run, under_row
 
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
-from splitbrain.experiments.results.harms.table.marks import HEAL
 from splitbrain.experiments.views.scenarios.row_strips import row_strips
+from splitbrain.experiments.views.strips.marks import HEAL
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow
 
 

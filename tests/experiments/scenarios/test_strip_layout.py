@@ -4,9 +4,9 @@ import pytest
 from support.stores.made_harms import grave
 from support.stores.made_periods import cut, failed, scenarios_of, stale
 
-from splitbrain.experiments.results.harms.table.marks import median_marks
 from splitbrain.experiments.views.scenarios import lines, strip_layout
 from splitbrain.experiments.views.scenarios.row_strips import RowStrips
+from splitbrain.experiments.views.strips.marks import median_marks
 
 STRIP = "██|······"
 

@@ -11,11 +11,11 @@ from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.users.machine_lag import Means, is_due_to_lag
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.results.harms.cells.lag_words import lag_line
 from splitbrain.experiments.results.overview.formatting import format_metric
 from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.store.harms import Impact, LateTime
 from splitbrain.experiments.results.store.lag import Lag, LagRange, exact_metrics, lag_of
+from splitbrain.experiments.views.tables.lag_words import lag_line
 
 P50, P99 = "latency_p50_ms", "latency_p99_ms"
 METRICS = {

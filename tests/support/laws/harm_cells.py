@@ -2,8 +2,8 @@
 
 from itertools import pairwise
 
-from splitbrain.experiments.results.harms.table.marks import FINE, marks_of
-from splitbrain.experiments.results.harms.table.series import series_of
+from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.views.strips.marks import FINE, marks_of
 
 WINDOW_MS = 2_000
 LONG_PAUSE_MS = 1_500

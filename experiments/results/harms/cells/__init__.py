@@ -18,12 +18,9 @@ The numbers
 The words
   statement.py       one thing that a table's cell says
   statements.py      those on checks, losses, problems and untested steps (grave_phrases.py: their words)
-  final_state.py     those on writes that some servers lack, and on deleted values that came back
-  commands.py        those on an operator's commands
-  servers.py         those on real servers
   phrases.py         for one harm
   cause_words.py     for causes, HTTP replies and exits
-  lag_words.py       for the machine's lag, below a table
   words.py           for users, lengths of time and latencies
+  step_titles.py     for the steps of a schedule
   user_names.py      for regions and functions
 """

@@ -13,15 +13,6 @@ from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import statistic_name
 from splitbrain.experiments.results.judge.claims import JudgedClaim, Word, combined
-from splitbrain.experiments.results.overview.claim_words import (
-    KINDS,
-    claim_word,
-    condition_text,
-    measured_text,
-    notes,
-    subject_text,
-    verdict_text,
-)
 from splitbrain.experiments.results.overview.readings import metric_text
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.source import opened
@@ -30,6 +21,15 @@ from splitbrain.experiments.tools.learn.claims import opening
 from splitbrain.experiments.tools.learn.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.tools.learn.claims.judged import JudgedRow
 from splitbrain.experiments.tools.learn.claims.runs import Runs
+from splitbrain.experiments.views.overview.claim_words import (
+    KINDS,
+    claim_word,
+    condition_text,
+    measured_text,
+    notes,
+    subject_text,
+    verdict_text,
+)
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import Page, Section
 from splitbrain.experiments.views.report.run_page import over_time

@@ -19,9 +19,9 @@ from splitbrain.experiments.results.judge.claims import (
 )
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.results.overview.broken import all_broken
-from splitbrain.experiments.results.overview.claim_words import claim_word
 from splitbrain.experiments.tools.learn.claims.runs import Lost, Runs
 from splitbrain.experiments.tools.learn.claims.table import Claim
+from splitbrain.experiments.views.overview.claim_words import claim_word
 
 
 class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):

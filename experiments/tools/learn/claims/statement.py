@@ -1,7 +1,7 @@
 """Builds the statements that a claim's custom function returns: see `Claim.statements`."""
 
 from splitbrain.experiments.results.judge.claims import JudgedClaim
-from splitbrain.experiments.results.overview import claim_words
+from splitbrain.experiments.views.overview import claim_words
 
 
 def custom_statement(

@@ -5,7 +5,6 @@ from math import sqrt
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
-from splitbrain.experiments.results.harms.cells.final_state import CAME_BACK, came_back
 from splitbrain.experiments.results.harms.cells.words import FEW, latency_text, length_text, whom
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.runs import Run
@@ -16,6 +15,7 @@ from splitbrain.experiments.results.periods.run import CountedRun
 from splitbrain.experiments.results.periods.usual import UsualWait
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.views.periods.final_state import CAME_BACK, came_back
 
 ABOUT = 0.05  # two values differ only by more than this share of the higher
 LEAST_TIME_MS = 100  # and two times without answers only by more than this

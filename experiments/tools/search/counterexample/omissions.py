@@ -12,9 +12,9 @@ import msgspec
 from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.define.plan import Plan, Step
 from splitbrain.experiments.results.harms.cells.matching import matched_rows, steps_by_key
+from splitbrain.experiments.results.harms.cells.step_titles import titles_of
 from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.step_titles import titles_of
 from splitbrain.experiments.results.impact.slow_limits import Limits
 from splitbrain.experiments.results.periods.run import RunReader
 from splitbrain.experiments.tools.search.counterexample.counts import Counts, counts_of, slow_limits_ns

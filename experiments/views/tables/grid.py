@@ -12,7 +12,7 @@ from rich.text import Text
 
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.text.printable import printable
-from splitbrain.experiments.text.text_table import GAP
+from splitbrain.experiments.views.tables.text_table import GAP
 
 MOST_COLUMNS = 3  # with more variants, each gets a row instead
 HEAD_LINES = 3  # the most lines of a column's head

@@ -6,8 +6,8 @@ from typing import TypeAlias
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.results.harms.table.marks import IN_ASCII
 from splitbrain.experiments.text.folding import HANG, folded
+from splitbrain.experiments.views.strips.marks import IN_ASCII
 
 LINES, COLUMNS = 40, 80
 

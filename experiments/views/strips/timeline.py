@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.experiments.results.harms.cells.user_names import short_region
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.table.marks import FINE, IDLE, keys_of
 from splitbrain.experiments.results.store.timeline import STEPS, FaultSteps, LeaderSteps, Timeline
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.strips.marks import FINE, IDLE, keys_of
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.results.overview.user_strips import UserStrips
+    from splitbrain.experiments.views.strips.users import UserStrips
 
 TWO_LEADERS = "!"
 MOST_ROWS = 24  # of all variants together; then a workload's best strips share a row
@@ -124,7 +124,7 @@ def _variant(name: str, runs: Sequence[Run], failed_by_seed: Mapping[int, int]) 
             timelines.append(summary.effects.timeline)
     if not timelines:
         return None
-    from splitbrain.experiments.results.overview.user_strips import UserStrips  # lazy: it imports numpy
+    from splitbrain.experiments.views.strips.users import UserStrips  # lazy: it imports numpy
 
     regions = plans[0].cluster.regions
     if not all(_is_same_schedule(timelines[0], other) for other in timelines):

@@ -8,12 +8,12 @@ from rich.text import Text
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Valid
-from splitbrain.experiments.compare.output.picture import LEAST_WIDTH, LEGEND, picture
-from splitbrain.experiments.compare.output.texts import lines_of
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
-from splitbrain.experiments.text.text_table import GAP, SMALL_GAP, TextTable, natural_width
+from splitbrain.experiments.views.designs.texts import lines_of
+from splitbrain.experiments.views.tables.text_table import GAP, SMALL_GAP, TextTable, natural_width
+from splitbrain.experiments.views.terminal.shift_picture import LEAST_WIDTH, LEGEND, picture
 
 STYLES = {"worse": "red", "better": "green", "changed": "cyan", "too few runs to say": "yellow", "unknown": "yellow"}
 DIFFERENCES_SHOWN = 20

@@ -10,11 +10,11 @@ from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.cells.user_names import short_region, users_text
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.table.marks import ORDER, marks_of, median_marks
-from splitbrain.experiments.results.harms.table.series import ClassCounts, series_of
+from splitbrain.experiments.results.harms.series import ClassCounts, series_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import STEPS, UserGroup
+from splitbrain.experiments.views.strips.marks import ORDER, marks_of, median_marks
 
 EVERYONE = "all users"
 LEAST_ROWS = 3  # that a workload may always have

@@ -16,7 +16,7 @@ from rich.text import Text
 from splitbrain.experiments.results.store.harms import Impact
 
 if TYPE_CHECKING:  # it imports numpy
-    from splitbrain.experiments.results.harms.table.series import ClassCounts
+    from splitbrain.experiments.results.harms.series import ClassCounts
 
 IDLE = " "  # no request was due
 FINE = "·"
@@ -42,7 +42,7 @@ FAILED, LOST_THROUGHPUT = "failed or refused", "throughput lost"
 
 def marks_of(series: ClassCounts, impact: Impact, groups: Iterable[int] | None = None) -> tuple[str, set[str]]:
     """The strip of some of `series.facts.users`, by default of all, and what its heights stand for."""
-    from splitbrain.experiments.results.harms.table.shares import shares_of  # lazy: it imports numpy
+    from splitbrain.experiments.results.harms.shares import shares_of  # lazy: it imports numpy
 
     users = series.facts.users
     if groups is None:

@@ -7,7 +7,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.experiments.results.harms.evidence.classes import Classes
-from splitbrain.experiments.results.harms.table.series import ClassCounts
+from splitbrain.experiments.results.harms.series import ClassCounts
 from splitbrain.experiments.results.store.harms import Impact
 
 Share: TypeAlias = NDArray[np.float64]
