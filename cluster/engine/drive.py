@@ -3,7 +3,7 @@
 `DrivenNode` is the `Node` that an actor sees. It records sends, events and saves while a handler runs; `carry_out`
 writes the saves to the disk as one record, and releases the rest once every save so far is durable (the barrier).
 In a user's class, sends before the first write wait only for earlier records: see `early_sends.py`.
-A fast loop may release `effects` itself, if a node is not `dirty` or `settle` returns True.
+A compiled loop may release `effects` itself, if a node is not `dirty` or `settle` returns True.
 """
 
 import sys
@@ -457,7 +457,7 @@ class DrivenNode(Meters):
             self.world.release(self, effects)
 
     def end_sync(self, mark: int) -> list[list[Effect]]:
-        """Like `sync_done`, but return the effects: a fast loop releases them itself."""
+        """Like `sync_done`, but return the effects: the compiled loop releases them itself."""
         disk, held = self.disk, self._held
         disk.end_sync(mark)
         if disk.asked > mark:

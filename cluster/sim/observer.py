@@ -1,6 +1,6 @@
 """Observers see a simulated run without changing it or its digest, like trio's instruments.
 
-Only `PlainLoop` calls them, so the fast loops pay nothing for them.
+Only `PlainLoop` calls them, so the fast loop pays nothing for them.
 """
 
 from splitbrain.actors.message import Event, NodeId

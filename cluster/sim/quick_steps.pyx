@@ -1,8 +1,8 @@
 # cython: language_level=3, boundscheck=False, wraparound=False
-"""The hot path of the simulator's loop, compiled: `FastLoop._run_in_python` again, step by step.
+"""The hot path of the simulator's loop, compiled: the steps of `SimLoop.run_until`, for `FastLoop`.
 
 It works on the same heap, nodes, links and disks, whose fields it reads where they lie. What is rare is left to the
-methods in Python, as there. Messages that an actor names in its table `quick` are handled by compiled handlers.
+methods in Python. Messages that an actor names in its table `quick` are handled by compiled handlers.
 """
 
 include "layout.pxi"
@@ -115,7 +115,7 @@ cdef class QuickSteps:
         self.turn.heap, self.turn.number = self.heap, self.number
 
     def run(self, int count) -> bool:
-        """The compiled `FastLoop._run_in_python`."""
+        """Handle up to this many due steps. Returns False if the end or a call of the director comes before."""
         self.steps = self.fast_loop.digest.steps
         self.sent = self.delivered = 0
         try:

@@ -1,4 +1,4 @@
-"""The loops of the simulator, the readable one, the fast one and the compiled one, do the same, step by step."""
+"""The loops of the simulator, the plain one and the fast one with or without compiled parts, do the same steps."""
 
 import pytest
 from msgspec.structs import replace
