@@ -18,7 +18,7 @@ from splitbrain.benchmarks.on_ray import SMALL_S, answers_and_cores, answers_s_a
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.models.latency import load_profile
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 
 RUN_S = 4
 WARM_UP_S = 2

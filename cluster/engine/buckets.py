@@ -5,6 +5,8 @@ Histograms merge by adding their counts, so percentiles over many hosts or secon
 
 from collections import Counter
 
+from splitbrain.cluster.nearest_rank import rank_of
+
 
 class Buckets:
     """Counts times in ns by their leading bits: with 7 of them a bucket is under 1.6% wide, with 4 under 12.5%."""
@@ -44,7 +46,7 @@ class Buckets:
         Args:
             per_mille: the share in thousandths: 500 is the median, 990 the 99th percentile.
         """
-        rank = max(1, -(-len(self) * per_mille // 1000))
+        rank = rank_of(len(self), per_mille)
         for bucket in sorted(self._counts):
             rank -= self._counts[bucket]
             if rank <= 0:

@@ -4,6 +4,7 @@ from typing import Any
 
 import numpy as np
 
+from splitbrain.cluster.nearest_rank import rank_of
 from splitbrain.experiments.measure.recording import Unsent
 from splitbrain.experiments.results.store.source import OUTCOMES, Ints, Operations
 from splitbrain.experiments.views.report.distribution import FUNCTIONS, POINTS
@@ -65,7 +66,7 @@ def _latencies(operations: Operations, bin_of: Ints, bins: Bins) -> dict[str, An
 def _ranked(latency_ns: Ints, starts: Ints, sizes: Ints, rule: tuple[int, int]) -> list[float | None]:
     """One percentile of each run of sorted values, in ms; None where there are too few."""
     per_mille, at_least = rule
-    ranks = np.maximum(-(-sizes * per_mille // 1000), 1) - 1
+    ranks = np.array([rank_of(size, per_mille) - 1 for size in sizes.tolist()], np.int64)
     enough = sizes >= at_least
     values = latency_ns[np.minimum(starts + ranks, max(len(latency_ns) - 1, 0))] if len(latency_ns) else starts
     return [

@@ -17,8 +17,8 @@ from splitbrain.experiments.compare.metrics.estimate import Values, as_ratio, di
 from splitbrain.experiments.compare.metrics.seeds import BySeed
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.measure import numpy_later as np
-from splitbrain.experiments.measure.metrics.percentiles import percentile
 from splitbrain.experiments.measure.over_seeds import OverSeeds
+from splitbrain.experiments.measure.percentiles import percentile
 from splitbrain.experiments.measure.recording import parquet
 from splitbrain.experiments.measure.recording.databases import short_connection
 from splitbrain.experiments.results.store import StoredRun, StoreError

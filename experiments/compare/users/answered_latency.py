@@ -5,7 +5,8 @@ from math import inf, sqrt
 import numpy as np
 
 from splitbrain.experiments.compare.users.measures import MEAN, TAIL, Measure
-from splitbrain.experiments.measure.users.requests import Requests, percentiles
+from splitbrain.experiments.measure.percentiles import weighted_percentile
+from splitbrain.experiments.measure.users.requests import Requests
 
 # One side's late answers match the other's failures only on average, as two Poisson counts do. So their number may be
 # higher by this many standard deviations.
@@ -21,7 +22,7 @@ def answered_ms(measure: Measure, requests: Requests, *, up_to_ms: float = inf) 
     waits_ms, sizes = waits_ms[is_counted], requests.sizes[is_counted]
     if measure is MEAN:
         return float(np.average(waits_ms, weights=sizes))
-    return percentiles(waits_ms, sizes, 99 if measure is TAIL else 50)[0]
+    return weighted_percentile(waits_ms, sizes, 990 if measure is TAIL else 500)
 
 
 def slowest_comparable_ms(slower: Requests, *, faster: Requests) -> float:

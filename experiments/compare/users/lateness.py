@@ -11,7 +11,8 @@ from statistics import median
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.users.requests import Group, percentiles
+from splitbrain.experiments.measure.percentiles import weighted_percentile
+from splitbrain.experiments.measure.users.requests import Group
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.store import StoredRun
 
@@ -38,7 +39,7 @@ def _limits_ns(runs: Sequence[StoredRun], tables: Mapping[str, Table]) -> dict[G
             is_before_faults = (requests.due_ns >= table.span.begin_ns) & (requests.ended_ns <= first_fault_ns)
             is_usual = requests.answered & is_before_faults
             if is_usual.any():
-                (usual_ms,) = percentiles(requests.waits_ms[is_usual], requests.sizes[is_usual], 50)
+                usual_ms = weighted_percentile(requests.waits_ms[is_usual], requests.sizes[is_usual], 500)
                 margin_ns = margins_ns.get(group.workload, LATE_MARGIN_NS)
                 limits_ns.setdefault(group, []).append(usual_ms * 1e6 + margin_ns)
     return {group: median(run_limits_ns) for group, run_limits_ns in limits_ns.items()}

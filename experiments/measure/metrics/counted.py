@@ -10,9 +10,10 @@ from functools import cache, cached_property
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
+from splitbrain.cluster.nearest_rank import rank_of
 from splitbrain.experiments.measure.metrics.columns import NEVER, OUTCOMES, Columns, is_rejection
 from splitbrain.experiments.measure.metrics.outages import Span
-from splitbrain.experiments.measure.metrics.percentiles import percentile, rank_of
+from splitbrain.experiments.measure.percentiles import percentile
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 
 if TYPE_CHECKING:

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable, Sequence
 
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.metrics.sample import MS, NoValue, in_ms
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 
 
 def delay_ms(ended_ns: Iterable[int], open_ns: Sequence[int], per_mille: int, what: str) -> float | None:

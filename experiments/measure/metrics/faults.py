@@ -2,8 +2,8 @@
 
 from collections.abc import Callable
 
-from splitbrain.experiments.measure.metrics.percentiles import percentile
 from splitbrain.experiments.measure.metrics.sample import Metric, Sample, in_ms
+from splitbrain.experiments.measure.percentiles import percentile
 
 BY = ("fault",)
 RECOVERY = (

@@ -5,8 +5,8 @@ from collections.abc import Callable
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.experiments.measure.metrics.leaderless import leaderless_ns
-from splitbrain.experiments.measure.metrics.percentiles import percentile
 from splitbrain.experiments.measure.metrics.sample import MS, Metric, Sample, in_ms
+from splitbrain.experiments.measure.percentiles import percentile
 from splitbrain.experiments.measure.recording.leadership import changes, overlap_ns
 
 ROLES = (RoleChanged,)

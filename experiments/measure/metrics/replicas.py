@@ -20,10 +20,10 @@ from splitbrain.experiments.measure.metrics.final_reads import lost_writes, show
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
 from splitbrain.experiments.measure.metrics.operations import P99_NEEDS
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.metrics.sample import MS, Metric, NoValue, Sample, in_ms, total
 from splitbrain.experiments.measure.metrics.stale_reads import has_registers_or_sets, stale_reads
 from splitbrain.experiments.measure.metrics.stores import reached_from
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import final_reads
 from splitbrain.experiments.measure.recording.intervals import Intervals

@@ -16,9 +16,9 @@ from splitbrain.experiments.measure.metrics.columns import columns_of
 from splitbrain.experiments.measure.metrics.counted import Counted, CountedColumns, Grid
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
 from splitbrain.experiments.measure.metrics.outages import ServedBatches, Span, measured
-from splitbrain.experiments.measure.metrics.percentiles import sorted_ns
 from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts, Timed, after_warm_up
+from splitbrain.experiments.measure.percentiles import sorted_ns
 from splitbrain.experiments.measure.recording import Observed, Recording, Unsent, of_kinds
 from splitbrain.experiments.measure.recording.connected import by_connected_services
 from splitbrain.experiments.measure.recording.leadership import Belief, Deposal, after_cuts_ns, beliefs, deposals

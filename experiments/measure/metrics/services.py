@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.service_engine import Worked
 from splitbrain.experiments.measure.metrics.operations import P99_NEEDS
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.metrics.sample import Metric, in_ms
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 
 
 def _p99_ms(times_ns: Iterable[int]) -> float | None:

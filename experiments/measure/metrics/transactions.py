@@ -8,9 +8,9 @@ from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.history import Operation
 from splitbrain.actors.services.transactions.counter import ORDER, SOLD, all_of
 from splitbrain.experiments.measure.metrics.isolation import Anomalies, steps_of
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.metrics.sample import Metric, Sample, in_ms
 from splitbrain.experiments.measure.metrics.stores import by_store
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import of_functions
 from splitbrain.experiments.measure.recording.services import calls

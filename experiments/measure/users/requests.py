@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.routing import LATE_MARGIN_NS
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording import Recording, Unsent
 from splitbrain.experiments.measure.recording.answers import answered_in, with_answers
 from splitbrain.experiments.measure.recording.long_history import LongHistory
@@ -73,16 +74,6 @@ def merged(parts: Sequence[Requests]) -> Requests:
         return parts[0]
     together = Requests._make(np.concatenate(column) for column in zip(*parts, strict=True))
     return together.where(np.lexsort((together.served, together.due_ns)))
-
-
-def percentiles(waits: NDArray[np.float64], sizes: NDArray[np.int32], *percents: int) -> list[float]:
-    """Percentiles by nearest rank of one or more waits, each of which occurred as often as `sizes` says."""
-    if (sizes == 1).all():  # in all but very long runs; sorting values is several times faster than sorting indexes
-        ordered = np.sort(waits)
-        return [float(ordered[max(0, -(-len(waits) * percent // 100) - 1)]) for percent in percents]
-    order = waits.argsort()
-    ranks = sizes[order].cumsum()
-    return [float(waits[order[ranks.searchsorted(-(-int(ranks[-1]) * percent // 100))]]) for percent in percents]
 
 
 def closed_loops_of(run: Recording) -> frozenset[str]:
@@ -196,7 +187,7 @@ def _usual_ns(run: Recording, group: Group, requests: Mapping[Group, Requests]) 
 
 
 def _median_ns(answers: Requests) -> float:
-    return percentiles((answers.ended_ns - answers.due_ns).astype(float), answers.sizes, 50)[0]
+    return weighted_percentile(answers.ended_ns - answers.due_ns, answers.sizes, 500)
 
 
 def _usual_candidates(run: Recording, group: Group, requests: Mapping[Group, Requests]) -> Iterator[Requests]:

@@ -8,9 +8,10 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.downtime import Downtime, lasts_to_end, of_closed_loop, of_open_loop
-from splitbrain.experiments.measure.users.requests import Group, Groups, Requests, merged, percentiles
+from splitbrain.experiments.measure.users.requests import Group, Groups, Requests, merged
 from splitbrain.experiments.measure.users.windows import FaultSpan, Window, windows_of
 
 
@@ -89,7 +90,10 @@ class Table:
                 sizes.append(index.waiting[first:stop])
         count, answered, served, stale, refused = totals.tolist()
         waited = count > refused
-        p50, p99 = percentiles(np.concatenate(waits_ms), np.concatenate(sizes), 50, 99) if waited else (None, None)
+        p50 = p99 = None
+        if waited:
+            all_waits_ms, all_sizes = np.concatenate(waits_ms), np.concatenate(sizes)
+            p50, p99 = (weighted_percentile(all_waits_ms, all_sizes, per_mille) for per_mille in (500, 990))
         if groups[0].workload not in self.closed_loops:
             return WindowCell(count, answered, served / count if count else None, p50, p99, None, stale, refused)
         length_ns = max(1, sum(span.end_ns - span.begin_ns for span in spans))

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 import numpy as np
 from msgspec.structs import replace
 
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import REFUSED, Evidence, Facts
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
@@ -24,7 +25,7 @@ from splitbrain.experiments.results.periods.causes import (
     counts_by_cause,
 )
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
-from splitbrain.experiments.results.periods.requests import Requests, concatenated, percentile
+from splitbrain.experiments.results.periods.requests import Requests, concatenated
 from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod
 from splitbrain.experiments.results.store.harms import TOO_FEW_REPLICAS, Cause, Harm
 
@@ -169,5 +170,5 @@ def _with_waits(run: CountedRun, harm: Harm, slow: Requests) -> Harm:
         wait_range_ms=(min(medians_ms), max(medians_ms)),
         mean_wait_ms=slow.mean_wait_ns / 1e6,
         longest_wait_ms=float(slow.waits_ns.max() / 1e6),
-        usual_wait_ms=percentile(usual_ns[slow.groups], slow.due, 50) / 1e6,
+        usual_wait_ms=weighted_percentile(usual_ns[slow.groups], slow.due, 500) / 1e6,
     )

@@ -11,8 +11,8 @@ import numpy as np
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.requests import percentiles
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
@@ -139,7 +139,7 @@ def _median_waits_ms(usual: Evidence) -> Iterator[tuple[UserGroup, float]]:
     for index, group in enumerate(usual.facts.users):
         answers = usual.requests.where(np.flatnonzero((usual.requests.users == index) & (usual.requests.answered > 0)))
         if len(answers.sizes):
-            yield group, percentiles(answers.waits_ns / 1e6, answers.sizes.astype(np.int32), 50)[0]
+            yield group, weighted_percentile(answers.waits_ns, answers.sizes, 500) / 1e6
 
 
 def _throughputs_ops_s(usual: Evidence) -> Iterator[tuple[str, float]]:

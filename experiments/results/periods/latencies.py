@@ -15,10 +15,11 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.actors.settings import MS
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, is_beyond_chance, pooled
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
-from splitbrain.experiments.results.periods.requests import Requests, percentile
+from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.periods.usual import UsualWait
 from splitbrain.experiments.results.store.harms import DELIVERY
@@ -155,7 +156,7 @@ class RunLatencies:
             return True
         if answers.due.sum() < LEAST_ANSWERS:
             return False
-        p50_ns = percentile(_stated_waits_ns(answers), answers.due, 50)
+        p50_ns = weighted_percentile(_stated_waits_ns(answers), answers.due, 500)
         if not _is_longer(p50_ns, usual.p50_ns):
             return _is_longer(usual.least_p50_ns, answers.wait_ns(50))
         # Slow answers raise the median too, but they have a share of their own.

@@ -6,13 +6,13 @@ from typing import Literal, NamedTuple, TypeAlias
 
 import numpy as np
 
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.results.harms.chance import Tally, pooled
 from splitbrain.experiments.results.harms.evidence.evidence import Column
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.latencies import LEAST_ANSWERS, LEAST_CHANGED_ANSWERS, are_apart
 from splitbrain.experiments.results.periods.rates import Throughput, throughputs_in
-from splitbrain.experiments.results.periods.requests import percentile
 from splitbrain.experiments.results.periods.run import LEAST_STATED_NS, RunPeriod
 from splitbrain.experiments.results.periods.unanswered import Gap, gaps_in
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -63,7 +63,8 @@ class RunMeasures:
         key = percent, frozenset(users)
         if key not in self._waits_ms:
             waits_ns = np.concatenate([group.waits_ns for group in groups])
-            self._waits_ms[key] = percentile(waits_ns, np.concatenate([group.sizes for group in groups]), percent) / 1e6
+            sizes = np.concatenate([group.sizes for group in groups])
+            self._waits_ms[key] = weighted_percentile(waits_ns, sizes, 10 * percent) / 1e6
         return self._waits_ms[key]
 
     def p50_ms(self, users: Collection[UserGroup]) -> float | None:

@@ -13,8 +13,8 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.actors.settings import SECOND
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.requests import percentiles
 from splitbrain.experiments.results.harms.evidence.classes import classify
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Mask
 from splitbrain.experiments.results.periods.intervals import Interval
@@ -61,21 +61,16 @@ class Requests(NamedTuple):
 
     def least_p50_ns(self) -> float:
         """The median wait without the machine's lag."""
-        return percentile(self.waits_ns - self.lag_ns, self.due, 50)
+        return weighted_percentile(self.waits_ns - self.lag_ns, self.due, 500)
 
     def wait_ns(self, percent: int) -> float:
         """A percentile of the waits, by nearest rank. There must be a request."""
-        return percentile(self.waits_ns, self.due, percent)
+        return weighted_percentile(self.waits_ns, self.due, 10 * percent)
 
 
 def concatenated(parts: Iterable[Requests]) -> Requests:
     """The requests of one or more parts."""
     return Requests._make(map(np.concatenate, zip(*parts, strict=True)))
-
-
-def percentile(values: Column, counts: Column, percent: int) -> float:
-    """A percentile by nearest rank of one or more values, each of which occurred as often as `counts` says."""
-    return percentiles(values.astype(np.float64), counts.astype(np.int32), percent)[0]
 
 
 def requests_as_due(evidence: Evidence) -> Requests:
@@ -140,7 +135,7 @@ def _under_way(evidence: Evidence, requests: Requests, intervals: Sequence[Inter
     arrivals_ns = ended_ns[by_arrival]
     for begin_ns in begins_ns:
         recent = by_arrival[slice(*arrivals_ns.searchsorted([begin_ns - SECOND, begin_ns], "right"))]
-        p90_ns = percentile(requests.waits_ns[recent], requests.due[recent], 90) if len(recent) else 0
+        p90_ns = weighted_percentile(requests.waits_ns[recent], requests.due[recent], 900) if len(recent) else 0
         expected_ns = np.maximum(p99s_ns, p90_ns)
         nearby = np.arange(*due_ns.searchsorted([begin_ns - int(expected_ns.max(initial=0)), begin_ns]))
         is_timely = begin_ns - due_ns[nearby] < expected_ns[requests.groups[nearby]]

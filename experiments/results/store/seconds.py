@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from splitbrain.experiments.measure.percentiles import percentile
+
 SECOND_NS = 1_000_000_000
 
 EACH_SECOND = """
@@ -48,13 +50,7 @@ def each_second(history: Mapping[str, Sequence[Any]]) -> dict[str, list[Any]]:
             map(group_outcomes.count, ("ok", "fail", "info")),
             len(latencies[group]) / len(group_outcomes),
         )
-        rows.append((*group, *counts, availability, _percentile_ms(ordered_ns, 50), _percentile_ms(ordered_ns, 99)))
+        percentiles_ns = percentile(ordered_ns, 500), percentile(ordered_ns, 990)
+        percentiles_ms = (None if latency_ns is None else latency_ns / 1e6 for latency_ns in percentiles_ns)
+        rows.append((*group, *counts, availability, *percentiles_ms))
     return {name: [row[index] for row in rows] for index, name in enumerate(SECOND_COLUMNS)}
-
-
-def _percentile_ms(ordered_ns: Sequence[int], percent: int) -> float | None:
-    """A percentile by nearest rank, in ms; None without values."""
-    if not ordered_ns:
-        return None
-    above = len(ordered_ns) * (100 - percent) // 100
-    return ordered_ns[len(ordered_ns) - above - 1] / 1e6

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.whole_files import write_output
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.answers import answered_in
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns

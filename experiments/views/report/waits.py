@@ -1,4 +1,4 @@
-"""The table's waits and throughput in many steps of time at once, and at any rank, for charts."""
+"""The table's waits and throughput in many steps of time at once, for charts."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -6,6 +6,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from splitbrain.cluster.nearest_rank import rank_of
 from splitbrain.experiments.measure.users.requests import FAILED, OK, Groups
 from splitbrain.experiments.measure.users.table import Table
 
@@ -22,15 +23,12 @@ class Waits(NamedTuple):
     waits_ms: NDArray[np.float64]  # (rows,)
     ranks: NDArray[np.int64]  # (rows,): the requests up to and including each row
 
-    def at_rank_ms(self, rank: int) -> float:
-        """The wait of a request, counted from 1 in the order of the rows."""
-        return float(self.waits_ms[self.ranks.searchsorted(rank)])
-
     def percentile_ms(self, per_mille: int, *, at_least: int = 1) -> list[float | None]:
         """A percentile of each step, by nearest rank; None if the step has too few requests."""
-        ranks = self.requests.cumsum() - self.requests * (1000 - per_mille) // 1000
-        pairs = zip(ranks.tolist(), self.requests.tolist(), strict=True)
-        return [self.at_rank_ms(rank) if count >= at_least else None for rank, count in pairs]
+        ranks = [rank_of(count, per_mille) for count in self.requests.tolist()]
+        rows = self.ranks.searchsorted(self.requests.cumsum() - self.requests + ranks)
+        pairs = zip(rows, self.requests, strict=True)
+        return [float(self.waits_ms[row]) if count >= at_least else None for row, count in pairs]
 
     def per_second(self, counts: NDArray[np.int64]) -> NDArray[np.float64]:
         """A count of each step as a rate. That of `answered` is the throughput."""

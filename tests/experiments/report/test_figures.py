@@ -12,7 +12,7 @@ from support.stores.made_runs import made_run
 from splitbrain.cluster.models.latency import load_profile, profile_names
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics import is_answered, recoveries
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.anomalies import contradictions

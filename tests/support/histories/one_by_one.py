@@ -8,7 +8,7 @@ import numpy as np
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.metrics.columns import is_rejection
-from splitbrain.experiments.measure.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 
 
 class CountedList:

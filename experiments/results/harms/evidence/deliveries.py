@@ -20,10 +20,11 @@ from splitbrain.actors.message import Value
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.experiments.measure.metrics.columns import resolution_ns
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
+from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import of_functions
 from splitbrain.experiments.measure.recording.services import of_workloads
-from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests, percentiles
+from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests
 from splitbrain.experiments.results.store.harms import DELIVERY, SENDS
 
 NEVER_DELIVERED = "never delivered"
@@ -129,7 +130,7 @@ def _usual_wait_ns(requests: Requests, disturbed_ns: int) -> float:
     usual = requests.where(requests.answered & (requests.ended_ns <= disturbed_ns))
     if not len(usual.sizes):
         return 0
-    return percentiles((usual.ended_ns - usual.due_ns).astype(float), usual.sizes, 50)[0]
+    return weighted_percentile(usual.ended_ns - usual.due_ns, usual.sizes, 500)
 
 
 def _longest_wait_ns(requests: Requests, disturbed_ns: int, near_end_ns: int) -> int:

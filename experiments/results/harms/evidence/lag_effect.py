@@ -74,7 +74,10 @@ def _requests_with(
 
 
 def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float]:
-    """By metric, the factors for some requests, of which one at least was answered. "Best" means without lag."""
+    """By metric, the factors for some requests, of which one at least was answered. "Best" means without lag.
+
+    Unlike a `percentile`, these quantiles are interpolated between two ranks. Only their ratios are used.
+    """
     answers = requests.where(requests.answered > 0)
     waits_ns = np.repeat(answers.waits_ns, answers.sizes).clip(1)
     best_waits_ns = np.repeat(answers.waits_ns - answers.lag_ns, answers.sizes).clip(1)

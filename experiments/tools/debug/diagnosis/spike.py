@@ -10,7 +10,7 @@ from math import log
 from operator import itemgetter
 from typing import NamedTuple
 
-from splitbrain.experiments.measure.metrics.percentiles import percentile
+from splitbrain.experiments.measure.percentiles import percentile
 
 CALMEST = 0.25  # share of the time whose operations define the usual p99
 LIMITS = ((1.0, 0.05, 0.03), (1.5, 0.05, 0.03), (3.0, 0.01, 0.01), (3.0, 0.2, 0.01), (10.0, 0.05, 0.0))
@@ -132,7 +132,7 @@ def _usual_ns(operations: Sequence[Timed]) -> int:
 
 def p99_ns(operations: Sequence[Timed]) -> int:
     """The p99 latency of the operations, of which there must be at least one."""
-    latency_ns = percentile(sorted(operation.took_ns for operation in operations), 990)  # type: ignore[arg-type]
+    latency_ns = percentile(sorted(operation.took_ns for operation in operations), 990)
     assert latency_ns is not None
     return latency_ns
 
