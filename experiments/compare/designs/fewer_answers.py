@@ -11,14 +11,12 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.metrics.unanswered import FAR_FEWER_SHARE, FEWER_SHARE, answers_too_few
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.results.overview.readings import ANSWERED, THROUGHPUT
 from splitbrain.experiments.results.overview.user_rows import refused_share
 from splitbrain.experiments.results.store import Summary
 
-FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
-# Among many designs nearly each answers 1% fewer than some other, so that limit would rank them by availability alone.
-RANKING_FEWER_SHARE = 0.05
 CLEAR_FACTOR = 1.1  # two throughputs clearly differ if one is more than this many times the other
 
 _BySeed: TypeAlias = Mapping[int, Summary]
@@ -52,7 +50,7 @@ def tiers_by_answers(rows: Sequence[DesignRow]) -> list[int]:
     for indexes in indexes_by_point.values():
         surpassed_by: dict[int, set[int]] = {index: set() for index in indexes}
         for index, other in permutations(indexes, 2):
-            if _answers_fewer(answers[index], answers[other], by_share=RANKING_FEWER_SHARE):
+            if _answers_fewer(answers[index], answers[other], by_share=FAR_FEWER_SHARE):
                 surpassed_by[index].add(other)
         remaining = indexes
         while remaining:
@@ -106,7 +104,7 @@ def _has_fewer_answers(by_seed: _BySeed, other_by_seed: _BySeed, *, by_share: fl
     shared_seeds = by_seed.keys() & other_by_seed.keys()
     summaries = [by_seed[seed] for seed in shared_seeds or by_seed]
     other_summaries = [other_by_seed[seed] for seed in shared_seeds or other_by_seed]
-    if _median_share_answered(summaries) <= _median_share_answered(other_summaries) - by_share:
+    if answers_too_few(_median_share_answered(summaries), _median_share_answered(other_summaries), by_share=by_share):
         return True
     return by_rate and CLEAR_FACTOR * _median_rate_ops_s(summaries) < _median_rate_ops_s(other_summaries)
 

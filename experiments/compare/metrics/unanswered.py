@@ -20,10 +20,24 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import over_seeds
 
+FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
+FAR_FEWER_SHARE = 0.05
+"""So many fewer answers can also move a p50. Rankings use this limit: among many designs nearly each answers 1% fewer
+than some other, so that `FEWER_SHARE` would rank them by availability alone."""
 NEVER_NOISE = 0.1  # a difference in the share answered that counts even if the seeds do not confirm it
-MOVES_MEDIAN = 0.05  # the least difference in the share answered that can explain a change of p50
 TENFOLD = 10  # a change of p50 by this factor is too large for missing answers to explain, but see HALF
 HALF = 0.5  # if a side answers no more than this share, its missing answers can explain any change of p50
+
+
+def answers_too_few(share: float, other_share: float, *, by_share: float, or_exactly: bool = True) -> bool:
+    """Whether a design that answers `share` of its requests answers too few to count as faster than another.
+
+    Args:
+        by_share: the limit of the difference: `FEWER_SHARE` or `FAR_FEWER_SHARE`.
+        or_exactly: whether a difference of exactly the limit is too much.
+    """
+    limit = other_share - by_share
+    return share <= limit if or_exactly else share < limit
 
 
 def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str]) -> MetricRow:
@@ -82,7 +96,7 @@ def _can_move_median(shares: tuple[float, float], *, medians_ms: tuple[float, fl
     A few slow operations make the tail, but hardly move the median. Even many don't make it tenfold, as long as both
     sides answered most operations.
     """
-    if max(shares) - min(shares) < MOVES_MEDIAN:
+    if max(shares) - min(shares) < FAR_FEWER_SHARE:
         return False
     is_tenfold = max(medians_ms) >= TENFOLD * min(medians_ms)
     return not is_tenfold or min(shares) <= HALF

@@ -4,7 +4,12 @@ import pytest
 from support.stores.compared_runs import side
 
 from splitbrain.experiments.compare.comparison import MetricRow
-from splitbrain.experiments.compare.metrics.unanswered import with_unanswered
+from splitbrain.experiments.compare.metrics.unanswered import (
+    FAR_FEWER_SHARE,
+    FEWER_SHARE,
+    answers_too_few,
+    with_unanswered,
+)
 from splitbrain.experiments.compare.sides.pairing import match
 
 P50, P99 = "latency_p50_ms", "latency_p99_ms"
@@ -48,3 +53,20 @@ def test_a_probable_change_is_corrected_too_and_the_note_has_both_shares():
     row = corrected(P99, 50, [0.99] * 3, [0.75] * 3, word="too few runs to say", looks="better")
     assert (row.word, row.looks) == ("too few runs to say", "changed")
     assert row.note == "only answered operations count: 1.00% got no answer on old, 25.00% on new"
+
+
+@pytest.mark.parametrize(
+    ("share", "by_share", "or_exactly", "is_too_few"),
+    [
+        (0.995, FEWER_SHARE, True, False),
+        (0.99, FEWER_SHARE, True, True),
+        (0.96, FAR_FEWER_SHARE, True, False),
+        (0.95, FAR_FEWER_SHARE, True, True),
+        (0.95, FAR_FEWER_SHARE, False, False),
+        (0.94, FAR_FEWER_SHARE, False, True),
+    ],
+)
+def test_too_few_answers_beside_a_design_that_answers_all(
+    share: float, by_share: float, or_exactly: bool, is_too_few: bool
+) -> None:
+    assert answers_too_few(share, 1.0, by_share=by_share, or_exactly=or_exactly) == is_too_few

@@ -3,13 +3,13 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.compare.metrics.unanswered import FAR_FEWER_SHARE, answers_too_few
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.tools.ui.results import reason_of, result_of
 from splitbrain.experiments.tools.ui.rows import Row, variant_key
 
 ANSWERED = "availability"
-ANSWERED_MARGIN = 0.05  # a row that answered this much less than a ranked one is not ranked
 TOO_FEW = "answered only"
 
 
@@ -49,7 +49,9 @@ def doubts_about(rows: Sequence[Row], everything: Sequence[Entry], *, are_rivals
             most_answered = max(most_answered, row.value(ANSWERED) or 0)
     for row in rows:
         answered = row.value(ANSWERED)
-        if answered is not None and answered < most_answered - ANSWERED_MARGIN:
+        if answered is not None and answers_too_few(
+            answered, most_answered, by_share=FAR_FEWER_SHARE, or_exactly=False
+        ):
             doubts.setdefault(row.first.folder, f"{TOO_FEW} {answered:.0%}")
     return doubts
 
