@@ -24,6 +24,7 @@ from splitbrain.experiments.views.exporters.grafana.panels import Panel, meter_p
 from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series
 from splitbrain.experiments.views.exporters.remote_write import Sent
 from splitbrain.experiments.views.scenarios.table import harm_table
+from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.plain_console import PlainConsole
@@ -67,8 +68,9 @@ def _screen(runs: Sequence[StoredRun]) -> str:
         shown, total, judgement = complete, len(complete), judged_together(complete, whole=True)
     else:
         shown, total, judgement = done, len(runs), GroupJudgement((), (), ok=all(run.summary.ok for run in done))
-    if not print_survival(out, shown, origin.group, judgement, total=total, is_full=False):
-        print_screen(out, shown, origin.group, judgement, total=total, is_whole=True)
+    ending = ending_of(shown)
+    if not print_survival(out, shown, origin.group, judgement, total=total, ending=ending):
+        print_screen(out, shown, origin.group, judgement, total=total, ending=ending, is_whole=True)
     if not has_all:
         out.print(f"note: not judged as a group, with {len(complete)} of its {counted(origin.group_size, 'run')}")
     return text.getvalue()

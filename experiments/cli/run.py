@@ -31,6 +31,7 @@ from splitbrain.experiments.run.request import Changes, RunRequest
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, ending_of
 from splitbrain.experiments.views.terminal.group_answer import group_cases, group_document, judged_together, table_cases
 from splitbrain.experiments.views.terminal.junit import junit_option
 from splitbrain.experiments.views.terminal.output import (
@@ -308,6 +309,8 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         document["error"], code = failed[0], FABRIC_FAILED
     elif not is_complete:
         document["error"], code = "interrupted", INTERRUPTED
+    has_screen = is_full or not failed  # the error has been printed, and tables would read as a verdict on the system
+    ending = ending_of(finished) if has_screen and not is_json_output() else NO_ENDING
 
     def view(out: "Console") -> None:
         from splitbrain.experiments.views.terminal.group_view import print_group
@@ -315,12 +318,12 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         from splitbrain.experiments.views.terminal.screen import print_screen
         from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
-        if failed and not is_full:  # the error has been printed, and tables would read as a verdict on the system
+        if not has_screen:
             return
-        if print_survival(out, finished, group, judgement, total=total, is_full=is_full):
+        if print_survival(out, finished, group, judgement, total=total, is_full=is_full, ending=ending):
             return
         if total > 1 or not is_full:
-            (print_group if is_full else print_screen)(out, finished, group, judgement, total=total)
+            (print_group if is_full else print_screen)(out, finished, group, judgement, total=total, ending=ending)
             return
         for done in finished:
             run_view(out, done.path, done.plan, done.summary)

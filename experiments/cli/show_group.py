@@ -27,7 +27,7 @@ from splitbrain.experiments.views.tables.markdown import paragraphs
 from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.group_answer import group_document, judged_together
 from splitbrain.experiments.views.terminal.group_view import print_all_metrics, print_group
-from splitbrain.experiments.views.terminal.output import Answer
+from splitbrain.experiments.views.terminal.output import Answer, is_json_output
 from splitbrain.experiments.views.terminal.survival_screen import gravest_place, print_survival
 
 _Choice = TypeVar("_Choice")
@@ -46,14 +46,15 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
     is_complete = not lost and all(run.state == "complete" for run in runs)
     judgement = judged_together(done, whole=is_complete)
+    shown = [] if is_json_output() else _finished(list(map(with_users, runs)))
+    ending = ending_of(shown)
 
     def view(out: Console) -> None:
         for run in runs:
             if run.state in ("running", "cut off"):
                 out.print(f"run {run.origin.run} is {run.state}; it has not been checked")
-        shown = _finished(list(map(with_users, runs)))
-        if not print_survival(out, shown, name, judgement, total=len(runs), is_full=True):
-            print_group(out, shown, name, judgement, total=len(runs))
+        if not print_survival(out, shown, name, judgement, total=len(runs), is_full=True, ending=ending):
+            print_group(out, shown, name, judgement, total=len(runs), ending=ending)
         if labels:
             print_all_metrics(out, shown)
         for line in lost:

@@ -45,7 +45,7 @@ from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.tradeoff import LATENCY, chart_points, points_of, tradeoff_lines
-from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending, ending_of, verdict_document
 from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.group_view import print_group
 from splitbrain.experiments.views.terminal.harms_view import width_of
@@ -173,12 +173,13 @@ def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool, chosen: 
     if lost:
         document |= {"error": f"{len(lost)} of {len(rows)} runs were lost: {lost[0].lost}", "problems": []}
 
-    if is_json_output() and (table := ending_of(_finished(rows), chosen).to_json().get("table")):
+    if is_json_output() and (table := verdict_document(_finished(rows), chosen).get("table")):
         document["table"] = table
 
+    ending = NO_ENDING if is_json_output() else ending_of(_finished(rows), chosen)
     code = FABRIC_FAILED if lost else OK if together.ok else NOT_OK
     return Answer(
-        document, lambda out: _show(out, grid, rows, together, path=path, is_full=is_full, metrics=chosen), code
+        document, lambda out: _show(out, grid, rows, together, path=path, is_full=is_full, ending=ending), code
     )
 
 
@@ -206,7 +207,7 @@ def _show(
     *,
     path: Path,
     is_full: bool,
-    metrics: Sequence[str],
+    ending: Ending,
 ) -> None:
     """The screen of `run`, with latency against staleness, the lost runs and the Parquet file."""
     names, lost = short_names(grid.plans), [row for row in rows if row.lost]
@@ -217,13 +218,13 @@ def _show(
     if lost:
         more.append(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same command repeats them")
     more.append(f"one row per run: {near(path)}")
-    if print_survival(out, done, grid.name, together, total=len(rows), is_full=is_full, more=more, metrics=metrics):
+    if print_survival(out, done, grid.name, together, total=len(rows), is_full=is_full, more=more, ending=ending):
         return
     if is_full:
-        print_group(out, done, grid.name, together, total=len(rows), metrics=metrics)
+        print_group(out, done, grid.name, together, total=len(rows), ending=ending)
         print_lines(out, [*chart, *[""] * bool(chart), *more])
     else:
-        print_screen(out, done, grid.name, together, total=len(rows), chart=chart, more=more, metrics=metrics)
+        print_screen(out, done, grid.name, together, total=len(rows), chart=chart, more=more, ending=ending)
 
 
 def _named(grid: Sweep) -> list[str]:

@@ -8,6 +8,7 @@ from support.command import splitbrain
 
 from splitbrain.experiments.results.store.folder import runs
 from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.group_view import print_group
 from splitbrain.experiments.views.terminal.output import console
@@ -45,5 +46,7 @@ def on_one_machine(tmp_path_factory):
 )
 def test_a_screen_has_the_machine_and_the_note_once(on_one_machine, view, options, designs):
     out, done = io.StringIO(), [run for run in on_one_machine if run.plan.variant in designs]
-    view(console(out), done, "g1", judged_together(done, whole=True), total=len(done), **options)
+    view(
+        console(out), done, "g1", judged_together(done, whole=True), total=len(done), ending=ending_of(done), **options
+    )
     assert (out.getvalue().count("on 1 machine: 10.0.0.1 (n1, c1)"), out.getvalue().count(NOTE)) == (1, 1)

@@ -23,6 +23,7 @@ from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
+from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.fitting import height
 from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.group_view import side_by_side
@@ -85,7 +86,7 @@ def screen_of(runs):
     done = finished(runs)
     with patch.dict("os.environ", COLUMNS="80", SPLITBRAIN_STORE=str(runs[0].path.parent)):
         out = console(io.StringIO())
-        print_screen(out, done, "g1", judged_together(done, whole=True), total=len(done))
+        print_screen(out, done, "g1", judged_together(done, whole=True), total=len(done), ending=ending_of(done))
     return out.file.getvalue()
 
 

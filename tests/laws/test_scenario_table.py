@@ -26,6 +26,7 @@ from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.scenarios.words import heads
 from splitbrain.experiments.views.tables.markdown import escaped
+from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.group_answer import GroupJudgement
 from splitbrain.experiments.views.terminal.output import console
 from splitbrain.experiments.views.terminal.survival_screen import print_survival
@@ -228,7 +229,9 @@ def test_fifteen_failures_all_stand_on_the_screen(group, designs):
     done = [Finished(path=group.runs[0].stored.path, plan=plan, summary=run, recording=None) for plan, run in runs]
     out = io.StringIO()
     together = GroupJudgement((), (), ok=False)
-    assert print_survival(console(out), done, "g1", together, total=len(done), is_full=designs > 2)
+    assert print_survival(
+        console(out), done, "g1", together, total=len(done), is_full=designs > 2, ending=ending_of(done)
+    )
     lines = out.getvalue().splitlines()
     assert list(dict.fromkeys(re.findall(r"long failure no \d+", out.getvalue()))) == [row.title for row in rows]
     assert max(len(line) for line in lines if "splitbrain" not in line) <= 80

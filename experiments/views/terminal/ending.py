@@ -1,7 +1,10 @@
-"""How the screen of a group ends: with the sentence on two designs, or with the table of more."""
+"""How the screen of a group ends: with the sentences on two designs, or with the table of more.
 
-from collections.abc import Sequence
-from functools import cached_property
+A command calls `ending_of`, which compares the designs, before it prints anything.
+"""
+
+from collections.abc import Callable, Sequence
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
@@ -12,7 +15,7 @@ from splitbrain.experiments.results.store.folder import origin_of
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.bad_request import BadRequest
 
-if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, so the methods import what they need
+if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, so the functions import what they need
     from rich.text import Text
 
     from splitbrain.experiments.compare.comparison import Comparison
@@ -22,114 +25,107 @@ if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, 
 _Rows: TypeAlias = dict[str, tuple[str, ...]]  # by title, the text of each design
 
 
-class _OfTwo(NamedTuple):
-    """All that a screen shows of the comparison of two designs. The store's cache keeps it."""
+class Ending(NamedTuple):
+    """The comparison of a group's designs, ready to be printed. That of a single design is empty."""
 
-    sentences: list[str]
-    more: _Rows  # as in `HarmTable`
-
-
-class Ending:
-    """The comparison of a group's designs, or why there is none. Without runs, it is that of a single design."""
-
-    def __init__(self, done: Sequence[Finished] = (), metrics: Sequence[str] = ()) -> None:
-        self._done, self._metrics = done, metrics
+    sentences: Sequence[str] = ()  # on two designs, or on why there is no verdict
+    numbers: _Rows | None = None  # of two designs: the usual ones, and those that the sentences quote
+    screen: "DesignScreen | None" = None  # of more designs
 
     @property
     def is_table(self) -> bool:
-        return self._screen is not None
+        return self.screen is not None
 
     def block_lines(self, width: int) -> "list[Text]":
         """The blocks that take the place of the cells of many designs."""
-        return self._screen.block_lines(width) if self._screen else []
+        return self.screen.block_lines(width) if self.screen else []
 
     def lines(self, width: int) -> "list[Text]":
         """The sentences or the table, for a terminal."""
-        if self._screen:
-            return self._screen.table_lines(width)
+        if self.screen:
+            return self.screen.table_lines(width)
         from rich.text import Text
 
         from splitbrain.experiments.views.tables.layout import wrapped
 
-        return [Text(line, "bold") for text in self._sentences() for line in wrapped(text, width)]
+        return [Text(line, "bold") for text in self.sentences for line in wrapped(text, width)]
 
     def markdown(self) -> list[str]:
         """The same in Markdown. It begins with an empty line."""
         from splitbrain.experiments.views.tables.markdown import paragraphs
 
-        return list(self._screen.table_markdown() if self._screen else paragraphs(self._sentences()))
+        return list(self.screen.table_markdown() if self.screen else paragraphs(self.sentences))
 
     def with_numbers(self, table: "HarmTable") -> "HarmTable":
-        """The table of two designs, with the usual numbers and the sentence's figures before its further rows."""
-        if self._of_two is None or len(table.designs) != 2:
+        """The table of two designs, with their numbers before its further rows."""
+        if self.numbers is None or len(table.designs) != 2:
             return table
         from splitbrain.experiments.views.tables.table import plain_rows
 
-        further = (row for row in table.more if row.title not in self._of_two.more)
-        return table._replace(more=(*plain_rows(self._of_two.more), *further))
+        further = (row for row in table.more if row.title not in self.numbers)
+        return table._replace(more=(*plain_rows(self.numbers), *further))
 
-    def to_json(self) -> dict[str, Any]:
-        """The key `verdict`; empty for a single design."""
-        if not self._done:
-            return {}
+
+NO_ENDING = Ending()
+
+
+def ending_of(done: Sequence[Finished], metrics: Sequence[str] = ()) -> Ending:
+    """Compare the designs of some runs, by `metrics` if there are any."""
+    if not has_designs(run.plan for run in done):
+        return NO_ENDING
+    compare = cache(partial(_compare, done, metrics))
+    try:
+        if of_two := _remembered_of_two(done, metrics, compare):
+            return Ending(*of_two)
+        comparison = compare()
+    except (BadRequest, StoreError) as error:
         from splitbrain.experiments.compare.designs.of_group import no_verdict
-        from splitbrain.experiments.views.designs.document import verdict_record
 
-        compared = self._compared
-        return no_verdict(compared) if isinstance(compared, Exception) else verdict_record(compared)
+        return Ending(no_verdict(error)["sentences"])
+    from splitbrain.experiments.compare.designs.table import design_table
+    from splitbrain.experiments.views.designs.screen import design_screen
 
-    def _sentences(self) -> list[str]:
-        return self._of_two.sentences if self._of_two else list(self.to_json().get("sentences", ()))
+    return Ending(screen=design_screen(design_table(comparison)))
 
-    @cached_property
-    def _compared(self) -> "Comparison | BadRequest | StoreError":
-        from splitbrain.experiments.compare.designs.of_group import compare_designs
 
-        try:
-            return compare_designs([replace(open_run(run.path), plan=run.plan) for run in self._done], self._metrics)
-        except (BadRequest, StoreError) as error:
-            return error
+def verdict_document(done: Sequence[Finished], metrics: Sequence[str] = ()) -> dict[str, Any]:
+    """The same comparison for the key `verdict` of the JSON; empty for a single design."""
+    if not has_designs(run.plan for run in done):
+        return {}
+    from splitbrain.experiments.compare.designs.of_group import no_verdict
+    from splitbrain.experiments.views.designs.document import verdict_record
 
-    @cached_property
-    def _screen(self) -> "DesignScreen | None":
-        """None unless more than two designs are compared."""
-        if not self._done or self._of_two or isinstance(self._compared, Exception):
-            return None
-        from splitbrain.experiments.compare.designs.table import design_table
-        from splitbrain.experiments.views.designs.screen import design_screen
+    try:
+        comparison = _compare(done, metrics)
+    except (BadRequest, StoreError) as error:
+        return no_verdict(error)
+    return verdict_record(comparison)
 
-        return design_screen(design_table(self._compared))
 
-    @cached_property
-    def _of_two(self) -> _OfTwo | None:
-        """None unless two designs are compared. If it is cached, no run is opened, and no comparison is built."""
-        if not self._done:
-            return None
-        from splitbrain.experiments.results.store.derived import remembered_of_runs
-        from splitbrain.experiments.results.store.lost import lost_runs
+def _compare(done: Sequence[Finished], metrics: Sequence[str]) -> "Comparison":
+    """Raises BadRequest or StoreError."""
+    from splitbrain.experiments.compare.designs.of_group import compare_designs
 
-        try:
-            runs = list(map(_without_summary, self._done))
-            inputs = "ending", self._metrics, lost_runs(runs)
-        except StoreError:
-            return self._compare_two()
-        return remembered_of_runs(runs, inputs, _OfTwo | None, self._compare_two)
+    return compare_designs([replace(open_run(run.path), plan=run.plan) for run in done], metrics)
 
-    def _compare_two(self) -> _OfTwo | None:
+
+def _remembered_of_two(
+    done: Sequence[Finished], metrics: Sequence[str], compare: Callable[[], "Comparison"]
+) -> tuple[list[str], _Rows] | None:
+    """The sentences and the numbers of two designs; None for more. If the store's cache has them, no run is opened."""
+    from splitbrain.experiments.results.store.derived import remembered_of_runs
+    from splitbrain.experiments.results.store.lost import lost_runs
+
+    def of_two() -> tuple[list[str], _Rows] | None:
         from splitbrain.experiments.compare.answer.verdict import verdict_sentences
         from splitbrain.experiments.compare.designs.table import has_design_table
         from splitbrain.experiments.views.designs.sides import number_rows
 
-        if isinstance(self._compared, Exception) or has_design_table(self._compared):
-            return None
-        return _OfTwo(verdict_sentences(self._compared), number_rows(self._compared))
+        comparison = compare()
+        return None if has_design_table(comparison) else (verdict_sentences(comparison), number_rows(comparison))
 
-
-def ending_of(done: Sequence[Finished], metrics: Sequence[str] = ()) -> Ending:
-    """The ending that compares the designs of some runs, by `metrics` if there are any."""
-    return Ending(done, metrics) if has_designs(run.plan for run in done) else Ending()
-
-
-def _without_summary(run: Finished) -> StoredRun:
-    """Raises StoreError."""
-    return StoredRun(path=run.path, plan=run.plan, origin=origin_of(run.path), state=run.summary.state, summary=None)
+    runs = [
+        StoredRun(path=run.path, plan=run.plan, origin=origin_of(run.path), state=run.summary.state, summary=None)
+        for run in done
+    ]
+    return remembered_of_runs(runs, ("ending", metrics, lost_runs(runs)), tuple[list[str], _Rows] | None, of_two)

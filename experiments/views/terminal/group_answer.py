@@ -9,7 +9,7 @@ from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.ending import ending_of, verdict_document
 from splitbrain.experiments.views.terminal.output import Case, is_json_output
 
 if TYPE_CHECKING:
@@ -64,7 +64,7 @@ def run_document(run: Run) -> dict[str, Any]:
 
 def group_document(done: Sequence[Finished], group: str, together: GroupJudgement) -> dict[str, Any]:
     """What `--json` prints of a group."""
-    verdict = ending_of(done).to_json() if is_json_output() else None  # a screen compares the designs when it is drawn
+    verdict = verdict_document(done) if is_json_output() else None
     return {
         "runs": [run_document(Run(run.plan, run.summary)) for run in done],
         "group": group,

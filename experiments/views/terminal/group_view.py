@@ -34,7 +34,7 @@ from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.tables.grid import by_column, grid
 from splitbrain.experiments.views.tables.text_table import TextTable
 from splitbrain.experiments.views.terminal.curves import DRAWN, curves, lines
-from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.ending import Ending, ending_of
 from splitbrain.experiments.views.terminal.fitting import Lines, print_lines
 from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import is_default_store, plain_table
@@ -75,10 +75,10 @@ def print_group(
     together: GroupJudgement,
     *,
     total: int,
-    metrics: Sequence[str] = (),
+    ending: Ending | None = None,
 ) -> None:
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
-    group_view(out, done, expected=together.expected, metrics=metrics)
+    group_view(out, done, expected=together.expected, ending=ending)
     print_claims(out, together.claims)
     ok_count = sum(run.summary.ok for run in done)
     group_note = "" if together.ok or ok_count < total else ", but an expectation of the whole group is not met"
@@ -121,14 +121,16 @@ def _is_valid(run: Finished, checker: str) -> bool:
 
 
 def group_view(
-    out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected], metrics: Sequence[str] = ()
+    out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected], ending: Ending | None = None
 ) -> None:
     """Print the harms, a row for each run, the variants side by side and as curves, and what was expected of them."""
+    if ending is None:  # a program of an earlier release has not compared the designs
+        ending = ending_of(done)
     print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
     columns = side_by_side(done)
     variants = {name: [Run(run.plan, run.summary) for run in runs] for name, runs in columns.items()}
     print_strips(out, variants)
-    print_harms(out, variants, ending_of(done, metrics))
+    print_harms(out, variants, ending)
     print_metrics_heading(out)
     out.print(_runs(done))
     measured = {name: [run.summary.metrics for run in runs] for name, runs in columns.items()}

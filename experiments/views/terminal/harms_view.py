@@ -14,11 +14,10 @@ from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables import layout
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable, plain_rows
-from splitbrain.experiments.views.terminal.ending import Ending
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
 
 MOST_SIDE_BY_SIDE = 2  # designs
-NO_ENDING = Ending()
 WIDEST = 120  # columns
 RAW_METRICS = (
     "Metrics have their own definitions (`splitbrain explain NAME`), and may differ from the table above: "

@@ -23,7 +23,7 @@ from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.overview.metric_lines import metric_rows, usual_rows
 from splitbrain.experiments.views.periods.final_state import final_statements
-from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, LINES, Lines, height, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, side_by_side, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import MOST_SIDE_BY_SIDE, PeriodsView, whole_width, width_of
@@ -54,7 +54,7 @@ def print_screen(
     total: int,
     chart: Sequence[str] = (),
     more: Sequence[str] = (),
-    metrics: Sequence[str] = (),
+    ending: Ending = NO_ENDING,
     is_whole: bool = False,
 ) -> None:
     """Print the results of one run or of a group.
@@ -62,13 +62,12 @@ def print_screen(
     Args:
         chart: a command's own chart, which only the last form lacks.
         more: a command's own lines.
-        metrics: the only ones by which its designs are compared.
+        ending: the comparison of its designs.
         is_whole: take the first form, however long it is.
     """
     by_variant, width = side_by_side(done), out.width if is_whole else width_of(out)
     variants = {name: [Run(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
     results = overview(variants, total=total, is_group_ok=together.is_met)
-    ending = ending_of(done, metrics)
     is_few = len(variants) <= MOST_SIDE_BY_SIDE
     has_strips = is_whole or not ending.is_table or len(variants) <= MOST_WITH_STRIPS
     setup = what_ran_in_short([(run.plan, run.summary) for run in done], width)

@@ -30,7 +30,7 @@ from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.layout import table_lines, wrapped
 from splitbrain.experiments.views.tables.table import HarmTable
-from splitbrain.experiments.views.terminal.ending import ending_of
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, Lines, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import whole_width
@@ -49,14 +49,14 @@ def print_survival(
     total: int,
     is_full: bool = False,
     more: Lines = (),
-    metrics: Sequence[str] = (),
+    ending: Ending = NO_ENDING,
 ) -> bool:
     """Print the table of these runs, and return whether they have one.
 
     Args:
         is_full: add each place, and all notes.
         more: a command's own lines.
-        metrics: the only ones by which the designs are compared.
+        ending: the comparison of the designs.
     """
     if (table := shown_survival([Run(run.plan, run.summary) for run in done])) is None:
         return False
@@ -72,7 +72,6 @@ def print_survival(
         return whole if is_full or most is None else _cut(whole, most, width)
 
     print_lines(out, [*heading, *lines([*descriptions, *words.facts(table, None if is_full else width)]), ""])
-    ending = ending_of(done, metrics)
     harms = None if ending.is_table and not is_full else ending.with_numbers(harm_table(table))
     if harms is None:
         print_lines(out, [*ending.block_lines(width), ""])
