@@ -7,7 +7,6 @@ To add a command: write its file, and add it to COMMANDS, HELP and SECTIONS.
 from __future__ import annotations  # else Python 3.14 takes `list` in them for the submodule
 
 import atexit
-import gc
 import io
 import json
 import os
@@ -15,6 +14,7 @@ import signal
 import sys
 import threading
 from difflib import get_close_matches
+from gc import freeze, set_threshold  # the submodule `gc` would hide the module
 from importlib import import_module
 
 import click
@@ -126,7 +126,7 @@ class Commands(click.Group):
     """A group that imports a command when it is called, not before."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        return list(COMMANDS)
+        return [*COMMANDS]  # the submodule `list` would hide the built-in
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         if cmd_name not in COMMANDS:
@@ -204,10 +204,10 @@ def repeat_lost_interrupt(unraisable: sys.UnraisableHookArgs) -> None:
 def main() -> None:
     """The console script. Exits with 0 if everything holds, 1 if not; see `output` for the codes 2, 3 and 130."""
     own_process()
-    gc.set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and frees none of them
+    set_threshold(AFTER_IMPORTS, *SELDOM[1:])  # a command imports hundreds of modules, and frees none of them
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # else NumPy starts busy-waiting threads that nothing here needs
     os.environ.setdefault("RAY_DISABLE_FAILURE_SIGNAL_HANDLER", "1")  # else Ray takes SIGTERM at its start for a crash
-    atexit.register(gc.freeze)  # else the interpreter searches all objects for cycles once more at exit
+    atexit.register(freeze)  # else the interpreter searches all objects for cycles once more at exit
     sys.unraisablehook = repeat_lost_interrupt
     sys.stdout, sys.stderr = outliving_terminal(sys.stdout), outliving_terminal(sys.stderr)
     if isinstance(sys.stdout, io.TextIOWrapper):  # escape characters that the locale can't encode
