@@ -11,6 +11,7 @@ from splitbrain.experiments.cli.list_groups import when
 from splitbrain.experiments.define.plan.plan import last_word, plain_text
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.harms import Impact
@@ -31,8 +32,7 @@ ALIASES = {
     "available": "availability",
     "no_answers": NO_ANSWERS,
     "no answers": NO_ANSWERS,
-    "p50": "latency_p50_ms",
-    "p99": "latency_p99_ms",
+    **SHORT_METRICS,
 }
 """What `--sort` takes for the name of a column."""
 

@@ -14,6 +14,7 @@ _TOKEN = re.compile(
 OPENING, CLOSING = ("(", "[", "{", "case"), (")", "]", "}", "end")
 STARTS_OF_QUERIES = ("select", "from", "with")
 MAX_NESTING = 50  # deeper parentheses are one term, and so only SQL
+SHORT_METRICS = {"p50": "latency_p50_ms", "p99": "latency_p99_ms"}  # as `list` heads its columns
 
 Token: TypeAlias = re.Match[str]
 
@@ -24,6 +25,13 @@ class Term(NamedTuple):
     start: int
     end: int
     text: str
+
+
+class Matches(NamedTuple):
+    """What a condition selects."""
+
+    folders: set[str]
+    warnings: list[str]  # on values that are probably mistakes. Releases accepted them, so they change no result.
 
 
 def terms_of(condition: str) -> list[Term]:

@@ -8,10 +8,17 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import NamedTuple, TypeAlias
+from typing import TypeAlias
 
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.results.store.condition_terms import Term, check_structure, terms_of, with_terms_replaced
+from splitbrain.experiments.results.store.condition_terms import (
+    SHORT_METRICS,
+    Matches,
+    Term,
+    check_structure,
+    terms_of,
+    with_terms_replaced,
+)
 from splitbrain.experiments.results.store.expectation_terms import (
     ExpectationJudge,
     doubts_on_shares,
@@ -30,24 +37,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 
 Shorthand: TypeAlias = Callable[[str], Results | None]
 
-SHORT_METRIC = re.compile(r"(?<![\w.])p(?:50|99)\b")  # as `list` heads its columns, and `--sort` takes them
-
-
-class Matches(NamedTuple):
-    """What a condition selects."""
-
-    folders: set[str]
-    warnings: list[str]  # on values that are probably mistakes. Releases accepted them, so they change no result.
-
-
-def matches_where(store: Path, candidates: Sequence[Entry], condition: str, *, by_design: bool = False) -> Matches:
-    """The runs that match `--where`. Raises BadRequest if it is wrong."""
-    try:
-        conditions = Conditions(store, candidates)
-        matches = conditions.matches(condition)  # only this has all errors and warnings
-        return matches._replace(folders=conditions.matches(condition, by_design=True).folders) if by_design else matches
-    except BadRequest as error:
-        raise BadRequest(f"--where {condition}: {error}") from error
+SHORT_METRIC = re.compile(rf"(?<![\w.])(?:{'|'.join(SHORT_METRICS)})\b")
 
 
 class Conditions:
@@ -142,7 +132,7 @@ class Conditions:
 
     def _with_short_metrics(self, term: str) -> Results | None:
         """The results of an expectation that has `p99` for `latency_p99_ms`; None for any other term."""
-        written_out = SHORT_METRIC.sub(r"latency_\g<0>_ms", term)
+        written_out = SHORT_METRIC.sub(lambda short: SHORT_METRICS[short[0]], term)
         return self._as_expectation(written_out) if written_out != term else None
 
     def _matches(self, condition: str, decided: Mapping[Term, Results]) -> Matches:

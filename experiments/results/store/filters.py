@@ -109,9 +109,15 @@ def _group(store: Path, name: str) -> str:
 
 
 def _where(store: Path, candidates: Sequence[Entry], condition: str, filters: RunFilter) -> set[str]:
-    from splitbrain.experiments.results.store.conditions import matches_where  # lazy: it loads DuckDB
+    from splitbrain.experiments.results.store.conditions import Conditions  # lazy: it loads DuckDB
 
-    folders, warnings = matches_where(store, candidates, condition, by_design=filters.by_design)
+    try:
+        conditions = Conditions(store, candidates)
+        folders, warnings = conditions.matches(condition)  # only this has all errors and warnings
+        if filters.by_design:
+            folders = conditions.matches(condition, by_design=True).folders
+    except BadRequest as error:
+        raise BadRequest(f"--where {condition}: {error}") from error
     if filters.warn is not None:
         for warning in warnings:
             filters.warn(warning)

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from splitbrain.experiments.measure.expect.grammar import UNITS
-from splitbrain.experiments.results.store.condition_terms import QUOTED, terms_of, with_terms_replaced
+from splitbrain.experiments.results.store.condition_terms import QUOTED, Matches, terms_of, with_terms_replaced
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.ui.served import store
-from splitbrain.experiments.tools.ui.table.filters import TERM, Passed, doubts_on_values, filtered
+from splitbrain.experiments.tools.ui.table.filters import TERM, short_matches
 
 KEYWORDS = ("OR", "NOT", "IN", "IS", "LIKE", "ILIKE", "BETWEEN", "CASE")
 OPERATORS = ("+", "-", "*", "/", "&&", "||")
@@ -20,17 +20,17 @@ WORD = re.compile(rf"(?:{QUOTED}|\[[^\[\]]*\]|\([^()]*\)|\S)+")  # quotes and br
 INNER_WORDS = (*KEYWORDS, *OPERATORS, "AND")
 
 
-def matching(entries: Sequence[Entry], text: str) -> Passed:
+def matching(entries: Sequence[Entry], text: str) -> Matches:
     """The runs that pass the filter. Raises BadRequest."""
     if not _is_beyond_short_terms(text):
         with suppress(BadRequest):
-            return Passed(filtered(entries, text), doubts_on_values(entries, text))
+            return short_matches(entries, text)
     try:
         return _where(entries, text)
     except BadRequest:
         with suppress(BadRequest):
-            if found := filtered(entries, text):  # what looked like a condition are the words of a note
-                return Passed(found, [])
+            if found := short_matches(entries, text).folders:  # what looked like a condition are the words of a note
+                return Matches(found, [])
         if _is_beyond_short_terms(text) and (joined := _with_and_for_spaces(entries, text)) != text:
             return _where(entries, joined)
         raise
@@ -45,7 +45,7 @@ def _with_and_for_spaces(entries: Sequence[Entry], text: str) -> str:
     for term in terms_of(text):
         parts = _parts(term.text)
         words = [part for part in parts if not (COMPARISON.search(part) or VERDICT.search(part))]
-        if len(parts) > 1 and all(filtered(entries, word) for word in words):
+        if len(parts) > 1 and all(short_matches(entries, word).folders for word in words):
             replacements[term] = f"({' AND '.join(parts)})"
     return with_terms_replaced(text, replacements)
 
@@ -65,7 +65,7 @@ def _parts(term: str) -> list[str]:
     return parts
 
 
-def _where(entries: Sequence[Entry], condition: str) -> Passed:
+def _where(entries: Sequence[Entry], condition: str) -> Matches:
     from splitbrain.experiments.results.store.conditions import Conditions  # lazy: it loads DuckDB
 
     variants = {entry.variant for entry in entries}
@@ -74,12 +74,12 @@ def _where(entries: Sequence[Entry], condition: str) -> Passed:
     def as_short_terms(term: str) -> dict[str, bool] | None:
         if _is_beyond_short_terms(term) or ("." in term and term.partition(".")[0] in variants):
             return None
-        folders = {entry.folder for entry in filtered(entries, term)}
-        on_short_terms.extend(doubts_on_values(entries, term))
+        folders, warnings = short_matches(entries, term)
+        on_short_terms.extend(warnings)
         return {entry.folder: entry.folder in folders for entry in entries}
 
     folders, warnings = Conditions(store(), entries, as_short_terms).matches(condition)
-    return Passed([entry for entry in entries if entry.folder in folders], warnings + on_short_terms)
+    return Matches(folders, warnings + on_short_terms)
 
 
 def _is_beyond_short_terms(text: str) -> bool:

@@ -7,15 +7,17 @@ import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
-from typing import Any, NamedTuple, TypeAlias
+from functools import partial
+from typing import Any, TypeAlias
 
 from splitbrain.experiments.define.spec.amounts import amount_of
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics import METRICS, metric_definition
 from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, UNKNOWN, result_word
+from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS, Matches
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import paths_ending_in
-from splitbrain.experiments.results.store.setting_terms import compare_setting
+from splitbrain.experiments.results.store.setting_terms import ORDERS, Settings, compare_setting
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
@@ -25,18 +27,7 @@ Test: TypeAlias = Callable[[Entry], bool]
 Texts: TypeAlias = Callable[[Entry], Iterable[str]]
 
 TERM = re.compile(r'(-?)(?:([\w.\[\]-]{1,200})\s*(<=|>=|!=|==|[<>=:])\s*)?("[^"]*"?|\S+|$)')
-ORDERS: dict[str, Callable[[Any, Any], bool]] = {
-    "<": operator.lt,
-    "<=": operator.le,
-    ">": operator.gt,
-    ">=": operator.ge,
-}
-ALIASES = {
-    "p50": "latency_p50_ms",
-    "p99": "latency_p99_ms",
-    "answered": "availability",
-    "throughput": "throughput_ops_s",
-}
+ALIASES = {**SHORT_METRICS, "answered": "availability", "throughput": "throughput_ops_s"}
 VERDICTS = {PASSED: PASSED, FAILED: FAILED, UNKNOWN: UNKNOWN, "valid": PASSED, "invalid": FAILED}
 FIELDS: dict[str, Texts] = {
     "experiment": lambda entry: [entry.experiment],
@@ -49,43 +40,16 @@ FIELDS: dict[str, Texts] = {
 }
 
 
-class Passed(NamedTuple):
-    """The runs that pass a filter."""
-
-    entries: list[Entry]
-    warnings: list[str]  # as those of `--where`
-
-
-def filtered(entries: Sequence[Entry], text: str) -> list[Entry]:
-    """The runs that pass a filter. Raises BadRequest."""
-    kept = list(entries)
+def short_matches(entries: Sequence[Entry], text: str) -> Matches:
+    """The runs that pass some short terms. Raises BadRequest."""
+    kept, warnings = list(entries), list[str]()
     for minus, name, sign, quoted in TERM.findall(text):
         value = quoted.strip('"')
         if value and (name or value.lower() != "and"):  # a comparison without a value is still being typed
-            test = _comparison(entries, name, ORDERS.get(sign, operator.eq), value) if name else _word(value.lower())
+            test = _comparison(entries, name, sign, value, warnings) if name else _word(value.lower())
             wanted = bool(minus) == (sign == "!=")
             kept = [entry for entry in kept if test(entry) == wanted]
-    return kept
-
-
-def doubts_on_values(entries: Sequence[Entry], text: str) -> list[str]:
-    """Warnings for the comparisons with a value that their setting can't have, in a filter that `filtered` accepts."""
-    warnings = []
-    for _, name, sign, quoted in TERM.findall(text):
-        value = quoted.strip('"')
-        if not name or not value or name in FIELDS or name in ALIASES:
-            continue
-        if any(name in entry.metrics or name in entry.verdicts for entry in entries):
-            continue
-        settings = {entry.folder: settings_of(entry) for entry in distinct(entries)}
-        paths = _paths_ending_in(name, entries)
-        values = {of_run.get(path, "").lower() for of_run in settings.values() for path in paths}
-        if not paths or value.lower() in values:  # short terms ignore capitals
-            continue
-        with suppress(BadRequest):  # `--where` would refuse it, but a short term has its own rules
-            if doubt := compare_setting(paths[0], "=" if sign == ":" else sign, value, settings).doubt:
-                warnings.append(f"{paths[0]}: {doubt}")
-    return warnings
+    return Matches({entry.folder for entry in kept}, warnings)
 
 
 def _word(word: str) -> Test:
@@ -96,16 +60,30 @@ def _word(word: str) -> Test:
     return test
 
 
-def _comparison(entries: Sequence[Entry], name: str, compare: Callable[[Any, Any], bool], value: str) -> Test:
+def _comparison(entries: Sequence[Entry], name: str, sign: str, value: str, warnings: list[str]) -> Test:
+    """The test of a field, a metric, a check or a setting. It adds to `warnings` if a setting can't have the value."""
+    compare: Callable[[Any, Any], bool] = ORDERS.get(sign, operator.eq)
     metric = name if any(name in entry.metrics for entry in entries) else ALIASES.get(name, name)
-    if name not in FIELDS and (metric in METRICS or any(metric in entry.metrics for entry in entries)):
+    if name in FIELDS:
+        texts = FIELDS[name]
+        if name == "result":
+            value = _one_of(name, value, RESULTS)
+    elif metric in METRICS or any(metric in entry.metrics for entry in entries):
         limit = _limit(metric, value)
         return lambda entry: metric in entry.metrics and compare(entry.metrics[metric], limit)
-    if name == "result":
-        value = _one_of(name, value, RESULTS)
-    elif name not in FIELDS and any(name in entry.verdicts for entry in entries):
+    elif any(name in entry.verdicts for entry in entries):
+        texts = partial(_check_results, name)
         value = VERDICTS[_one_of(name, value, VERDICTS)]
-    texts, wanted = FIELDS.get(name) or _check_or_setting(entries, name), amount_of(value)
+    else:
+        settings = {entry.folder: settings_of(entry) for entry in distinct(entries)}
+        paths = _paths_named(name, settings, entries)
+        texts = partial(_setting_values, paths)
+        if not any(value.lower() in map(str.lower, texts(entry)) for entry in distinct(entries)):  # capitals aside
+            with suppress(BadRequest):  # `--where` would refuse it, but a short term has its own rules
+                if doubt := compare_setting(paths[0], "=" if sign == ":" else sign, value, settings).doubt:
+                    warnings.append(f"{paths[0]}: {doubt}")
+
+    wanted = amount_of(value)
     if compare is operator.eq and (wanted is None or name in FIELDS):
         return lambda entry: value.lower() in map(str.lower, texts(entry))
     if wanted is None:
@@ -142,17 +120,19 @@ def _limit(metric: str, text: str) -> float:
     return number.value / reference.in_base_units(1) if number.unit else number.value
 
 
-def _check_or_setting(entries: Sequence[Entry], name: str) -> Texts:
-    if any(name in entry.verdicts for entry in entries):
-        return lambda entry: [result_word(entry.verdicts[name])] if name in entry.verdicts else []
-    paths = _paths_ending_in(name, entries)
-    if not paths:
-        known = {path for entry in distinct(entries) for path in settings_of(entry)}
-        names = {*FIELDS, *(path.rpartition(".")[2] for path in known), *(known if "." in name else ())}
-        names.update(*(entry.metrics | entry.verdicts for entry in distinct(entries)))
-        raise BadRequest(f"No run has a metric, check or setting {name!r}; {did_you_mean(name, sorted(names))}")
-    return lambda entry: [settings_of(entry).get(path, "") for path in paths]
+def _check_results(name: str, entry: Entry) -> list[str]:
+    return [result_word(entry.verdicts[name])] if name in entry.verdicts else []
 
 
-def _paths_ending_in(name: str, entries: Sequence[Entry]) -> list[str]:
-    return paths_ending_in(name, (path for entry in distinct(entries) for path in settings_of(entry)))
+def _setting_values(paths: Sequence[str], entry: Entry) -> list[str]:
+    return [settings_of(entry).get(path, "") for path in paths]
+
+
+def _paths_named(name: str, settings: Settings, entries: Sequence[Entry]) -> list[str]:
+    """The paths of the settings that end in a name. Raises BadRequest if there is none."""
+    known = [path for of_run in settings.values() for path in of_run]
+    if paths := paths_ending_in(name, known):
+        return paths
+    names = {*FIELDS, *(path.rpartition(".")[2] for path in known), *(known if "." in name else ())}
+    names.update(*(entry.metrics | entry.verdicts for entry in distinct(entries)))
+    raise BadRequest(f"No run has a metric, check or setting {name!r}; {did_you_mean(name, sorted(names))}")

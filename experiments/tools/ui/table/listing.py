@@ -12,6 +12,7 @@ from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS, own_amon
 from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import OUTAGE, WORST_OUTAGE, key_metrics
+from splitbrain.experiments.results.store.condition_terms import Matches
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.sort_keys import sorted_indexes
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
@@ -19,7 +20,7 @@ from splitbrain.experiments.tools.ui.rows import KINDS, Row, rows_named, rows_of
 from splitbrain.experiments.tools.ui.run_settings import differing, plans_of
 from splitbrain.experiments.tools.ui.served import served_entries
 from splitbrain.experiments.tools.ui.table.conditions import matching
-from splitbrain.experiments.tools.ui.table.filters import FIELDS, Passed
+from splitbrain.experiments.tools.ui.table.filters import FIELDS
 from splitbrain.experiments.tools.ui.table.ranking import doubts_about
 
 PAGE_ROWS = 100
@@ -64,17 +65,18 @@ def matching_rows() -> list[Row]:
     return rows_with(matching_folders())
 
 
-def passed_filter() -> Passed:
+def passed_filter() -> Matches:
     """What the text in the filter selects. Raises BadRequest."""
     if "passed" not in g:  # a condition may read every run's summary
         g.passed = matching(served_entries(), request.args.get("q", ""))
-    passed: Passed = g.passed
+    passed: Matches = g.passed
     return passed
 
 
 def matching_folders() -> set[str]:
     """The folders of the runs that pass the filters. Raises BadRequest or NotFound."""
-    entries = passed_filter().entries
+    passed = passed_filter().folders
+    entries = [entry for entry in served_entries() if entry.folder in passed]
     for facet in FACETS:
         if wanted := request.args.get(facet):
             entries = [entry for entry in entries if wanted in FIELDS[facet](entry)]
