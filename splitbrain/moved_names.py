@@ -420,7 +420,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     ),
     "experiments.compare.metrics.verdicts": ("compat.compare",),
     "experiments.compare.sides": ("experiments.compare.sides.pairing",),
-    "experiments.compare.words": ("experiments.compare.answer.verdict", "compat.compare"),
+    "experiments.compare.words": ("experiments.compare.answer.verdict", "compat.compare", "compat.amounts"),
     "experiments.tools.search.counterexample.fault_words": ("compat.fault_words",),
     "experiments.tools.search.counterexample.file": ("compat.findings",),
     "experiments.tools.debug.diagnosis.causes": ("compat.diagnosis", "experiments.tools.debug.diagnosis.inquiry"),
@@ -476,6 +476,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.views.report.surfaces": ("experiments.views.overview.surfaces",),
     "experiments.views.report.words": (
         "experiments.results.overview.formatting",
+        "compat.amounts",
         "experiments.results.overview.measured",
         "experiments.results.overview.broken",
         "compat.report",

@@ -6,7 +6,7 @@ Files, options and JSON use identifiers such as `writes_lost`; `splitbrain expla
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.phases import PHASES, STEADY
-from splitbrain.experiments.text.short_amounts import short_amount
+from splitbrain.experiments.text.amounts import amount_text
 
 TITLES = {
     "throughput_ops_s": "throughput",
@@ -98,4 +98,4 @@ def _label_text(label: str, value: str) -> str:
 
 def short_value(name: str, value: float) -> str:
     """A metric's value with its unit, in two or three digits."""
-    return short_amount(value, metric_definition(name).unit)
+    return amount_text(value, metric_definition(name).unit)

@@ -11,6 +11,7 @@ from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.define.plan.layout import users_by_region
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.text.amounts import share_text
 
 LEAST_SHIFT = 0.02  # layouts differ if some share does by this much; less may come from rounding numbers of clients
 
@@ -77,7 +78,7 @@ def _layouts_text(layouts: Sequence[dict[str, float]]) -> str:
     """Such as `60% in eu and 40% in us or 100% in eu`."""
     texts = []
     for layout in layouts:
-        shares = [f"{share:.0%} in {region}" for region, share in layout.items()]
+        shares = [f"{share_text(share)} in {region}" for region, share in layout.items()]
         texts.append(listed(shares or ["none"]))
     return " or ".join(dict.fromkeys(texts))
 

@@ -17,11 +17,11 @@ from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.users.measures import SERVED, quoted_measure
 from splitbrain.experiments.compare.users.new_harms import with_new_harms
 from splitbrain.experiments.compare.users.user_changes import Certainty
-from splitbrain.experiments.compare.words import format_value, has_lag_bound, judgement, side_texts
+from splitbrain.experiments.compare.words import has_lag_bound, judgement, precise_text, side_texts
 from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.store.lag import lag_bound
-from splitbrain.experiments.text.short_amounts import short_amount
+from splitbrain.experiments.text.amounts import amount_text
 
 # The p99.9 can grow tenfold while the mean latency grows too little to matter.
 PERCENTILES = ("latency_p50_ms", "latency_p99_ms", "latency_p99_9_ms")
@@ -106,7 +106,7 @@ def _findings_on_anomalies(part: Comparison, letter: str) -> Iterator[Finding]:
         has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs_of_worse_side)
         title = anomaly.title if has_proof else title_of(row.name)
         rows_of_all_sides = [other.row for other in part.anomalies if other.anomaly == anomaly]
-        texts = _value_texts(rows_of_all_sides, partial(format_value, unit="count"))
+        texts = _value_texts(rows_of_all_sides, partial(precise_text, unit="count"))
         yield _finding_on_row(part, row, title, texts, anomaly)
 
 
@@ -173,7 +173,7 @@ def _finding_on_row(
         anomaly=anomaly,
         has_lag=has_lag_bound((row.spread_a, row.spread_b)),
     )
-    return finding.of_minority(row.minority, row.of, partial(short_amount, unit=row.unit))
+    return finding.of_minority(row.minority, row.of, partial(amount_text, unit=row.unit))
 
 
 def judged_title(row: JudgedRow) -> str:
@@ -215,7 +215,7 @@ def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]
     texts = side_texts(spreads, format_short, as_range=medians_hide_change)
     rounding_hides_change = any(texts.get(row.of) == texts.get(BASELINE) for row in changed_rows)
     if rounding_hides_change:
-        return side_texts(spreads, partial(format_value, unit=rows[0].unit), as_range=medians_hide_change)
+        return side_texts(spreads, partial(precise_text, unit=rows[0].unit), as_range=medians_hide_change)
     return texts
 
 

@@ -17,7 +17,7 @@ from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.derived import remembered
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import lag_bound
-from splitbrain.experiments.text.short_amounts import short_amount
+from splitbrain.experiments.text.amounts import share_text
 
 TITLE = "time served"
 
@@ -41,9 +41,9 @@ def time_served_text(runs: Sequence[StoredRun]) -> str:
     if not shares:
         return ""
     bound = lag_bound("uptime", [run.summary for run in runs if run.summary])
-    text = bounded(short_amount(median(shares), "share"), is_bound=False, lag_bound=bound)
+    text = bounded(share_text(median(shares)), is_bound=False, lag_bound=bound)
     if differs_enough(ANSWERED, median(shares), min(shares)):
-        text += f" (worst seed {short_amount(min(shares), 'share')})"
+        text += f" (worst seed {share_text(min(shares))})"
     return text
 
 

@@ -5,12 +5,11 @@ from typing import Literal, NamedTuple
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.overview.readings import ANSWERED
 from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.text.amounts import share_text
 
 # The names of two columns that are no metrics.
 NO_ANSWERS = "no_answers_ms"
 SLOW = "slow_share"
-
-NEAR_END_SHARE = 0.01  # an availability this close to 0 or 1 is written like any other share
 
 
 class SeedValue(NamedTuple):
@@ -102,6 +101,6 @@ class DesignColumn(NamedTuple):
 
 def metric_text(name: str, number: float) -> str:
     """A metric's value with its unit. Availabilities often differ by less than 0.01, so they get a decimal."""
-    if name == ANSWERED and NEAR_END_SHARE < number < 1 - NEAR_END_SHARE:
-        return f"{number:.1%}"
+    if name == ANSWERED:
+        return share_text(number, digits=3)
     return short_value(name, number)

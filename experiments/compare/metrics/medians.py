@@ -6,7 +6,7 @@ from collections.abc import Sequence
 import msgspec
 
 from splitbrain.experiments.compare.comparison import MetricRow, WorstOutage
-from splitbrain.experiments.compare.words import format_value
+from splitbrain.experiments.compare.words import precise_text
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound, may_be_bound, worst_outage
 from splitbrain.experiments.measure.over_seeds import OverSeeds, by_first_leader, leader_groups_text, over_seeds
 from splitbrain.experiments.results.store import StoredRun
@@ -36,7 +36,7 @@ def leader_note(row: MetricRow, title: str, runs: Sequence[StoredRun], values: S
     """A note if a side's values fall into groups by the region of the first leader."""
     leaders = [run.summary.first_leader if run.summary else None for run in runs]
     groups = by_first_leader(values, leaders, bounds_of(row.name, runs))
-    text = leader_groups_text(groups, lambda value: format_value(value, row.unit))
+    text = leader_groups_text(groups, lambda value: precise_text(value, row.unit))
     return f"on {title} {BY_LEADER}: {text}" if groups else ""
 
 

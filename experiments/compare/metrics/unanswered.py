@@ -19,6 +19,7 @@ from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.text.amounts import PRECISE, share_text
 
 FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
 FAR_FEWER_SHARE = 0.05
@@ -72,7 +73,8 @@ def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str])
         row = replace(row, looks="changed")
 
     baseline, side = titles.get(BASELINE, BASELINE), titles.get(row.of, row.of)
-    note = f"only answered operations count: {1 - share_a:.2%} got no answer on {baseline}, {1 - share_b:.2%} on {side}"
+    of_baseline, of_side = share_text(1 - share_a, PRECISE), share_text(1 - share_b, PRECISE)
+    note = f"only answered operations count: {of_baseline} got no answer on {baseline}, {of_side} on {side}"
     return replace(row, note=joined_notes(row.note, note))
 
 

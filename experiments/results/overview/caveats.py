@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.actors.workload import Workload
+from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS, SERVICE, Recovery
 from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.measure.recording.fault_hits import Hit
-from splitbrain.experiments.results.overview.formatting import duration
 from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.text.plurals import counted
 
@@ -107,7 +107,8 @@ def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery],
     threshold_ns = timeout_ns * 0.9  # the wait began with the request, which may have been sent before the fault
     if not any(recovery.recovery_ns >= threshold_ns and hit.nodes and not recovery.open for recovery, hit in pairs):
         return ""
-    return f"{RECOVERY_NOTE}, which clients leave after {duration(timeout_ns)} (`timeout` and `retry` of the workload)"
+    timeout = duration_text(timeout_ns)
+    return f"{RECOVERY_NOTE}, which clients leave after {timeout} (`timeout` and `retry` of the workload)"
 
 
 def _server_timeout_ns(workload: Workload) -> int:

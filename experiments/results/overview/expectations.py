@@ -1,5 +1,6 @@
 """An expectation in words."""
 
+from splitbrain.chaos.words import share_words
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
 from splitbrain.experiments.measure.metric_titles import labels_text, title_of
@@ -20,7 +21,7 @@ def expectation_words(text: str) -> str:
     else:
         words = f"{_words(claim.left)} {_RELATIONS[claim.operator]} {_words(claim.right)}"
     if line.share is not None:
-        words += f" in {line.share * 100:.3g}% of runs" if line.share else " in some run"
+        words += f" in {share_words(line.share)} of runs" if line.share else " in some run"
     if line.scenarios:
         words += f" under {', '.join(line.scenarios)}"
     return f"{', '.join(line.variants)}: {words}" if line.variants else words

@@ -14,10 +14,11 @@ from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.overview.check_results import checker_of, verdict_words
-from splitbrain.experiments.results.overview.formatting import duration, format_metric, plain
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import key_metrics, value_in
 from splitbrain.experiments.results.store import Expected
 from splitbrain.experiments.results.store.summary import GroupExpected
+from splitbrain.experiments.text.amounts import PRECISE, number_text, time_text
 
 
 def value_words(line: Expected) -> str:
@@ -31,7 +32,7 @@ def value_words(line: Expected) -> str:
     except ValueError:  # written in another release's grammar
         claim = None
     if not isinstance(claim, expect.Comparison):
-        return _side_words(line.value, plain)
+        return _side_words(line.value, partial(number_text, digits=PRECISE))
     left = _side_words(line.value, partial(_amount_text, claim.left, claim.right))
     if line.right is msgspec.UNSET:
         return left
@@ -47,10 +48,10 @@ def _side_words(value: Any, number: Callable[[float], str]) -> str:
 def _amount_text(side: Expression, other: Expression, amount: float) -> str:
     """The value of one side of a comparison. A metric is in its own unit, and arithmetic in base units."""
     if isinstance(side, expect.Reference):
-        return str(format_metric(side.name, amount))
+        return precise_value(side.name, amount)
     if isinstance(other, expect.Reference):
-        return str(format_metric(other.name, amount / other.in_base_units(1)))
-    return str(duration(amount * 1e6)) if side.dimension == TIME else plain(amount)
+        return precise_value(other.name, amount / other.in_base_units(1))
+    return time_text(amount, PRECISE) if side.dimension == TIME else number_text(amount, PRECISE)
 
 
 def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:

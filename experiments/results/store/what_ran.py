@@ -20,6 +20,7 @@ from splitbrain.experiments.define.plan.layout import servers_by_region, shares_
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.store.summary import Summary
+from splitbrain.experiments.text.amounts import share_text
 from splitbrain.experiments.text.plurals import counted
 
 Runs: TypeAlias = Iterable[tuple[Plan, Summary | None]]
@@ -233,7 +234,9 @@ def _users(plan: Plan, workloads: Mapping[str, Workload]) -> str:
     """The regions of all users, or of each workload's if they differ."""
     places: dict[str, list[str]] = {}
     for name, workload in workloads.items():
-        if where := _in_regions({region: f"{100 * share:.3g}%" for region, share in shares_of(plan, workload).items()}):
+        if where := _in_regions(
+            {region: share_text(share, digits=3) for region, share in shares_of(plan, workload).items()}
+        ):
             places.setdefault(where, []).append(name)
     return "; ".join((", ".join(names) if len(places) > 1 else "users") + where for where, names in places.items())
 

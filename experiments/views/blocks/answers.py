@@ -10,9 +10,7 @@ from statistics import median
 from splitbrain.experiments.measure.over_seeds import AT_LEAST
 from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.cells.words import (
-    length_text,
     range_text,
-    rate_text,
     spaced,
     to_the_end,
     whom,
@@ -20,7 +18,7 @@ from splitbrain.experiments.results.harms.cells.words import (
 from splitbrain.experiments.results.periods.latencies import APART, LEAST_ANSWERS, are_apart
 from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.short_amounts import short_amount
+from splitbrain.experiments.text.amounts import amount_text, share_text, time_text
 from splitbrain.experiments.views.blocks.block import BLANK, ZERO, Column, Entry, Group, single_column
 from splitbrain.experiments.views.blocks.by_users import (
     Design,
@@ -139,7 +137,7 @@ def _stale_entry(design: Design, users: Collection[UserGroup]) -> Entry:
     if not with_stale:
         return ZERO if any(tally.total for tally in tallies) else BLANK
     share = median(tally.share for tally in with_stale)
-    entry = Entry(f"{short_amount(share, 'share')} ({median_count(tally.hits for tally in with_stale):,})", share)
+    entry = Entry(f"{share_text(share)} ({median_count(tally.hits for tally in with_stale):,})", share)
     return entry.in_runs(len(with_stale), len(tallies))
 
 
@@ -175,7 +173,7 @@ def _slow_time_entry(design: Design) -> Entry:
         return BLANK
     entry = _time_entry(share.length_ms, lasts_to_end=share.lasts_to_end)
     requests, where = whom(share.users, design.users)
-    slow = spaced(short_amount(share.share, "share"), "of", requests or "answers", where)
+    slow = spaced(share_text(share.share), "of", requests or "answers", where)
     p50 = _waits_text(share.p50s_ms, design, share.users)
     return entry.followed_by(f"({slow} take {p50})").in_runs(share.runs, len(design.runs))
 
@@ -190,7 +188,7 @@ def _longest(shares: Iterable[Share]) -> Share | None:
 
 
 def _time_entry(length_ms: float, *, lasts_to_end: bool) -> Entry:
-    return Entry(length_text(length_ms) + to_the_end(lasts_to_end), length_ms)
+    return Entry(time_text(length_ms) + to_the_end(lasts_to_end), length_ms)
 
 
 def mean_rate_groups(designs: Sequence[Design]) -> Iterator[Group]:
@@ -229,7 +227,7 @@ def _rate_entry(design: Design, workload: str, *, is_lowest: bool) -> Entry:
         return BLANK
     ops_s = median(throughput.lowest_ops_s if is_lowest else throughput.mean_ops_s for throughput in throughputs)
     has_lag = _has_lag(design, [group for group in design.users if group.workload == workload])
-    return Entry(spaced(AT_LEAST if has_lag else "", rate_text(ops_s)), ops_s)
+    return Entry(spaced(AT_LEAST if has_lag else "", amount_text(ops_s or 0, "ops/s")), ops_s)
 
 
 def _low_time_entry(design: Design, workload: str) -> Entry:

@@ -7,10 +7,11 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from statistics import median
 
-from splitbrain.experiments.results.harms.cells.words import are_apart, rate_text, usual_range_text, usual_users_by_name
+from splitbrain.experiments.results.harms.cells.words import are_apart, usual_range_text, usual_users_by_name
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.amounts import amount_text
 from splitbrain.experiments.views.blocks.block import BLANK, Column, Entry, Group
 from splitbrain.experiments.views.blocks.user_sets import named_user_sets
 
@@ -103,4 +104,4 @@ def _throughput_groups(designs: Sequence[Impact]) -> Iterator[Group]:
 
 
 def _rate_entry(rate_ops_s: float | None) -> Entry:
-    return BLANK if rate_ops_s is None else Entry(rate_text(rate_ops_s), rate_ops_s)
+    return BLANK if rate_ops_s is None else Entry(amount_text(rate_ops_s or 0, "ops/s"), rate_ops_s)

@@ -2,13 +2,14 @@
 
 from msgspec.structs import astuple
 
+from splitbrain.chaos.words import share_words
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.judge.claims import JudgedClaim, Kind, Measured, Word
 from splitbrain.experiments.results.overview.check_results import result_word
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 
 KINDS: dict[Kind, str] = {
     "text": "What is claimed",
@@ -53,7 +54,7 @@ def _joined(texts: list[str]) -> str:
 def with_range(one: Measured) -> str:
     """A metric's median, followed by its range if the runs differ, and their count if some lack it."""
     metric, *fields = astuple(one)
-    return OverSeeds(*fields).text(lambda value: str(format_metric(metric, value)))
+    return OverSeeds(*fields).text(lambda value: precise_value(metric, value))
 
 
 def subject_text(claim: JudgedClaim) -> str:
@@ -85,7 +86,7 @@ def condition_text(claim: JudgedClaim) -> str:
         return claim.figure
     if claim.figure:
         has_tolerance = claim.within and expect.quantity(claim.figure).value
-        return f"within {claim.within * 100:.3g}% of {claim.figure}" if has_tolerance else claim.figure
+        return f"within {share_words(claim.within)} of {claim.figure}" if has_tolerance else claim.figure
     return _condition_in(claim.shown_by)
 
 
@@ -100,7 +101,7 @@ def _condition_in(expectation: str) -> str:
     text = BOUNDS[line.claim.operator].format(right) if is_bound else f"{left} {line.claim.operator} {right}"
     if line.share is None:
         return text
-    return f"{text} in {line.share * 100:.3g}% of runs" if line.share else f"{text} in some run"
+    return f"{text} in {share_words(line.share)} of runs" if line.share else f"{text} in some run"
 
 
 def _written(expression: Expression, names: dict[Reference, str]) -> str:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.over_seeds import OverSeeds, by_first_leader, leader_groups_text
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.text.plurals import counted
 
@@ -65,4 +65,4 @@ def _clause(name: str, groups: dict[str, OverSeeds]) -> str:
     title = title_of(parsed.metric)
     if (clients_region := parsed.get("region")) is not None:
         title += f" in {clients_region}"  # not "from", as in other titles: here that word is for the leader's region
-    return f"{title} {leader_groups_text(groups, lambda value: str(format_metric(name, value)))}"
+    return f"{title} {leader_groups_text(groups, lambda value: precise_value(name, value))}"

@@ -6,7 +6,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.define.plan import Plan, plain_text
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.measured import references
 from splitbrain.experiments.results.overview.readings import Metrics, metric_text
 from splitbrain.experiments.results.store import Summary
@@ -40,7 +40,7 @@ class Surface(NamedTuple):
     def words(self, place: AxisValues) -> str:
         """The median over the runs, and their range if they differ."""
         runs = self.runs.get(place) or [{self.metric: value} for value in self.cells.get(place, ())]
-        return metric_text(self.metric, runs, format_metric)
+        return metric_text(self.metric, runs, precise_value)
 
     def passed(self, place: AxisValues) -> int:
         """How many of the claimed values the cell's median reaches."""

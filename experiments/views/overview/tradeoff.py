@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import NamedTuple
 
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import as_in_cells, over_runs
 from splitbrain.experiments.results.store import Summary
 
@@ -51,7 +51,7 @@ def tradeoff_lines(points: Sequence[Point], width: int) -> Iterator[str]:
 
     def bar(metric: str, value: float, most: float) -> str:
         blocks = "█" * ceil(bar_width * (value / most)) if value else ""
-        return f"  {format_metric(metric, value)!s:>9} {blocks:<{bar_width}}"
+        return f"  {precise_value(metric, value)!s:>9} {blocks:<{bar_width}}"
 
     slowest_ms = max(point.latency_ms for point in points)
     stalest = max(point.stale_share for point in points)

@@ -11,6 +11,7 @@ from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.store.summary import SCHEDULE, CommandRecord
+from splitbrain.experiments.text.amounts import time_range_text
 
 OUTCOMES = ("done", "undone")  # the aspects of these statements; `undone` means not done in time
 
@@ -60,7 +61,8 @@ def _ending(command: CommandRecord) -> _Ending:
 
 def _outcome_text(ending: _Ending, commands: Sequence[CommandRecord]) -> str:
     if ending.outcome == "done":
-        text = f"done after {_lengths_text([command.took_ms for command in commands])}"
+        times_ms = [command.took_ms for command in commands]
+        text = f"done after {time_range_text(min(times_ms), max(times_ms))}"
     elif ending.reason:
         text = f"{ending.outcome}: {ending.reason}"
     else:
@@ -68,15 +70,6 @@ def _outcome_text(ending: _Ending, commands: Sequence[CommandRecord]) -> str:
     if ending.is_past_end:
         text = f"not finished ({text}, past the end and with all faults healed)"
     return f"undoing {text}" if ending.is_undoing else text
-
-
-def _lengths_text(lengths_ms: Sequence[float]) -> str:
-    """`0.5 s`, or the shortest and the longest: `0.5 to 3 s`, `8 ms to 3 s`."""
-    shortest, longest = words.length_text(min(lengths_ms)), words.length_text(max(lengths_ms))
-    if shortest == longest:
-        return longest
-    _, unit = longest.split()
-    return f"{shortest.removesuffix(f' {unit}')} to {longest}"
 
 
 def _which_commands(ending: _Ending, by_run: Sequence[Sequence[CommandRecord]], *, has_other_steps: bool) -> str:

@@ -9,12 +9,13 @@ from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.statements import lacks_leader
-from splitbrain.experiments.results.harms.cells.words import in_runs, length_text, to_the_end
+from splitbrain.experiments.results.harms.cells.words import in_runs, to_the_end
 from splitbrain.experiments.results.harms.main_cause import without_names
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects
+from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.views.periods import servers
 from splitbrain.experiments.views.periods.commands import statements_on_commands
 
@@ -81,7 +82,7 @@ def _is_first(period: RunPeriod) -> bool:
 def worst_run(cell: Cell) -> Iterator[Statement]:
     """`9 s without answers in the worst run`, `900 failed in the worst run`."""
     if gap := cell.worst_gap:
-        text = f"{length_text(gap.length_ms)} without answers in the worst run"
+        text = f"{time_text(gap.length_ms)} without answers in the worst run"
         yield Statement(text + to_the_end(gap.lasts_to_end), "cause", has_column=True)
     if failed := cell.worst_failed:
         yield Statement(f"{failed:,} failed in the worst run", "cause", has_column=True)

@@ -9,10 +9,7 @@ from splitbrain.experiments.results.harms.cells.words import (
     FEW,
     Whom,
     in_runs,
-    latency_text,
-    length_text,
     range_text,
-    rate_text,
     readers_of,
     some,
     spaced,
@@ -24,10 +21,10 @@ from splitbrain.experiments.results.periods.latencies import APART, Latency
 from splitbrain.experiments.results.periods.rates import Rate
 from splitbrain.experiments.results.periods.run import users_in
 from splitbrain.experiments.results.periods.shares import Share
-from splitbrain.experiments.results.periods.unanswered import Lengths, Unanswered
+from splitbrain.experiments.results.periods.unanswered import Unanswered
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.short_amounts import digits, short_amount
+from splitbrain.experiments.text.amounts import amount_text, number_text, share_text, time_range_text, time_text
 
 MOST_REGIONS = 4  # that a phrase lists with their values
 MOST_REPETITIONS = 4  # whose counts a phrase lists
@@ -55,7 +52,7 @@ class Phrases:
     def of_answers(self) -> Iterator[Statement]:
         """The throughputs and latencies, and the slow and stale answers."""
         for rate in self._cell.rates:
-            worst = "" if rate.worst_ops_s is None else rate_text(rate.worst_ops_s)
+            worst = "" if rate.worst_ops_s is None else amount_text(rate.worst_ops_s or 0, "ops/s")
             yield Statement(self._rate(rate) + self._of_seeds(rate.runs, worst), "throughput", has_column=True)
         for latency in self._cell.latencies:
             worst = self._wait(latency.worst_p50_ms) if latency.worst_p50_ms else ""
@@ -78,15 +75,15 @@ class Phrases:
             text = spaced("no", named.requests or "deliveries", named.where)
         else:
             text = spaced("no answers", named.as_receivers)
-        length = _lengths_text(time.lengths)
+        length = time_range_text(*time.lengths)
         if time.since_begin:
-            text += f" for {length} more, {_lengths_text(time.since_begin)} {'so far' if time.goes_on else 'in all'}"
+            text += f" for {length} more, {time_range_text(*time.since_begin)} {'so far' if time.goes_on else 'in all'}"
         elif self._cell.is_filled_by(time):
-            text += f" for all {length_text(self._cell.length_ms)}"
+            text += f" for all {time_text(self._cell.length_ms)}"
         else:
             text += f" for {length} in all" if time.longest_ms else f" for {length}"
         if time.longest_ms:
-            text += f", longest {length_text(time.longest_ms)}"
+            text += f", longest {time_text(time.longest_ms)}"
         text += to_the_end(time.lasts_to_end)
         failed = sum(time.failed)
         counts = [f"{_counts_text(time.failed)} failed"] if failed else []
@@ -174,7 +171,7 @@ class Phrases:
             remarks.append(self._by_region(share))
         if remarks:
             text += f" ({'; '.join(remarks)})"
-        if length_text(share.length_ms) != length_text(share.period_ms):
+        if time_text(share.length_ms) != time_text(share.period_ms):
             text = f"{_length_of(share)}, {text}"
         return text + to_the_end(share.lasts_to_end)
 
@@ -186,7 +183,7 @@ class Phrases:
 
     def _by_region(self, share: Share) -> str:
         highest_first = sorted(share.by_region, key=lambda region: -share.by_region[region])
-        texts = {region: short_amount(share.by_region[region], "share") for region in highest_first}
+        texts = {region: share_text(share.by_region[region]) for region in highest_first}
         if len(texts) <= MOST_REGIONS:
             return self._listed(texts)
         *listed, first_other = highest_first[:MOST_REGIONS]
@@ -213,7 +210,7 @@ class Phrases:
         return spaced(subject, where, "take", self._wait(latency.p50_ms, has_lag=has_lag))
 
     def _wait(self, wait_ms: float, *, has_lag: bool = False) -> str:
-        return f"{UNDER} {latency_text(wait_ms)}" if has_lag else self._about(latency_text(wait_ms))
+        return f"{UNDER} {time_text(wait_ms)}" if has_lag else self._about(time_text(wait_ms))
 
     def _about(self, waits: str) -> str:
         return f"about {waits}" if any(run.is_approximate for run in self._runs) else waits
@@ -224,26 +221,20 @@ class Phrases:
         has_lag = any(run.impact.is_lagging(users) for run in self._runs)
         text = spaced(
             AT_LEAST if has_lag else "",
-            f"{digits(rate.ops_s)} answers/s",
+            f"{number_text(rate.ops_s)} answers/s",
             f"to {rate.workload}" if len(users) < len(self._everyone) else "",
-            f"for {length_text(rate.length_ms)}" if rate.length_ms else "",
+            f"for {time_text(rate.length_ms)}" if rate.length_ms else "",
         )
         return text + to_the_end(rate.lasts_to_end)
 
 
 def _length_of(share: Share) -> str:
-    return spaced("for", length_text(share.length_ms), "in all" if share.repeats else "")
+    return spaced("for", time_text(share.length_ms), "in all" if share.repeats else "")
 
 
 def _noun(share: Share, requests: str) -> str:
     """What follows the count of a share: `writes`, `write`, or nothing."""
     return singular(requests) if requests and share.requests == 1 else requests
-
-
-def _lengths_text(lengths: Lengths) -> str:
-    """`1.6 s`, or for groups that differ a little `1.4 to 1.6 s`."""
-    low, high = map(length_text, lengths)
-    return high if low == high else f"{low.removesuffix(' s')} to {high}"
 
 
 def _counts_text(counts: Sequence[int]) -> str:
@@ -254,4 +245,4 @@ def _counts_text(counts: Sequence[int]) -> str:
 
 
 def _share_of(share: float) -> str:
-    return "all" if share == 1 else f"{short_amount(share, 'share')} of"
+    return "all" if share == 1 else f"{share_text(share)} of"

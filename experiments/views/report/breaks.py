@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.metrics.sample import NoValue
 from splitbrain.experiments.measure.metrics.stale_reads import stale_reads
 from splitbrain.experiments.measure.recording.services import sent_by
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction, contradictions
-from splitbrain.experiments.results.overview.formatting import duration
+from splitbrain.experiments.results.overview.formatting import precise_time
 from splitbrain.experiments.results.store.source import Source, once_per_source
 
 TEXT_LENGTH = 240  # characters of a mark's tooltip
@@ -80,7 +80,7 @@ def _later_stale_reads(source: Source, first: Break) -> list[Break]:
     except NoValue:
         return []
     return [
-        Break(read.invoke_ns, first.check, f"a read of {read.key or 'the set'} is stale by {duration(age_ns)}")
+        Break(read.invoke_ns, first.check, f"a read of {read.key or 'the set'} is stale by {precise_time(age_ns)}")
         for read, age_ns in (found.examples.values() if found else ())
         if read.invoke_ns > first.at_ns
     ]

@@ -11,8 +11,8 @@ from splitbrain.experiments.compare.comparison import Comparison, MetricRow, Shi
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.results.overview.formatting import duration
 from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.text.amounts import PRECISE, time_text
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.axes import Axis, category_axis, grid_line
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
@@ -267,7 +267,7 @@ def _percentile(per_mille: int) -> str:
 
 
 def _ms(value: float) -> str:
-    return str(duration(value * 1e6))
+    return time_text(value, PRECISE)
 
 
 def _shift_table(comparison: Comparison, of: str) -> Child:

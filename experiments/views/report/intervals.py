@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction, Interval
-from splitbrain.experiments.results.overview.formatting import duration
+from splitbrain.experiments.results.overview.formatting import precise_time
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report.markup import Markup, h
 
@@ -114,7 +114,7 @@ def _rail(lane: int, width: float) -> Markup:
 def _bar(bar: Bar, lane: int, width: float) -> Markup:
     interval, y = bar.interval, TOP_PX + LANE_PX * lane + (LANE_PX - BAR_PX) / 2
     left, right = MARGIN_PX + bar.left, MARGIN_PX + bar.right if interval.to_ns is not None else width
-    ending = "never answered" if interval.to_ns is None else f"took {duration(interval.to_ns - interval.from_ns)}"
+    ending = "never answered" if interval.to_ns is None else f"took {precise_time(interval.to_ns - interval.from_ns)}"
     return h(
         "g",
         h("title", f"{interval.text} ({interval.owner}), from {interval.from_ns / 1e9:.6f} s, {ending}"),
@@ -140,4 +140,4 @@ def _times(marks: dict[int, float], focus_ns: int, bottom: float) -> list[Markup
 
 
 def _offset_text(time_ns: int) -> str:
-    return f"{'−' if time_ns < 0 else '+'}{duration(abs(time_ns))}"  # noqa: RUF001  # a true minus sign
+    return f"{'−' if time_ns < 0 else '+'}{precise_time(abs(time_ns))}"  # noqa: RUF001  # a true minus sign

@@ -12,7 +12,7 @@ from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.fault_words import fault_title
-from splitbrain.experiments.results.overview.formatting import duration
+from splitbrain.experiments.results.overview.formatting import precise_time
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.source import Source
 from splitbrain.experiments.views.report import breaks, charts, meter_lines, series
@@ -126,7 +126,9 @@ def _variant(point: Runs, timelines: Mapping[str, Timeline], pages: Mapping[str,
 
 def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Markup:
     """The frames of the charts."""
-    about = f"An operation counts at the time when it was meant to start, in bins of {duration(bin_width_ns(runs))}. "
+    about = (
+        f"An operation counts at the time when it was meant to start, in bins of {precise_time(bin_width_ns(runs))}. "
+    )
     about += "A shaded band is a fault that all shown runs have at that time; hatching is the warm-up."
     if short := sum(not one["lines"]["answered"] for one in timelines.values()):
         about += f" Runs that are shorter than one bin have no line: {short} of {len(timelines)}."

@@ -3,7 +3,7 @@
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of, zones_among
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import topology_of
-from splitbrain.experiments.results.overview.formatting import plain
+from splitbrain.experiments.text.amounts import PRECISE, number_text
 from splitbrain.experiments.views.report.markup import Markup, h
 
 
@@ -50,7 +50,7 @@ def _matrix(plan: Plan, profile: Profile, names: list[str]) -> Markup:
         for target in names:
             value = values[source, target]
             share = 0 if value is None else round(100 * value / greatest)
-            text = "?" if value is None else plain(value)
+            text = "?" if value is None else number_text(value, PRECISE)
             cells.append(h("td", text, cls="figure heat", style=f"--heat:{share}%"))
         rows.append(h("tr", h("th", source, scope="row"), cells))
     head = h("tr", h("th", "from, to", scope="col"), [h("th", name, scope="col", cls="figure") for name in names])

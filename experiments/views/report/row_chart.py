@@ -8,7 +8,7 @@ from math import ceil
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.report.axes import Axis
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.sweep_chart import Dot, dot_mark, vertical_axis
@@ -33,7 +33,7 @@ def row_chart(metric: str, rows: Sequence[ChartRow], *, label: str) -> Markup:
     x = upright._replace(start=0, end=100)
     labelled_ticks = ticks[:: ceil(len(ticks) / MOST_TICK_LABELS)]
     tick_labels = [
-        h("text", str(format_metric(metric, tick)), x=x.percent(tick), y=14, cls="middle") for tick in labelled_ticks
+        h("text", precise_value(metric, tick), x=x.percent(tick), y=14, cls="middle") for tick in labelled_ticks
     ]
     axis = h("span", "logarithmic" if x.is_logarithmic else None, cls="row-name faint"), h("svg", tick_labels)
     return h("div", [_row(row, x, ticks) for row in rows], axis, role="img", aria_label=label, cls="sweep row-chart")

@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.recording.command_outcomes import command_en
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction
 from splitbrain.experiments.results.overview.caveats import of_latencies
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.overview.results import Overview
 from splitbrain.experiments.results.overview.stored import with_users
@@ -230,4 +230,4 @@ def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
 
 def _by_region(summary: Summary, region: str | None) -> list[Child]:
     names = (str(MetricName(metric).with_labels(region=region)) for metric in BY_REGION.values())
-    return [region or "all", *(summary_text(name, [summary], format_metric) or "no value" for name in names)]
+    return [region or "all", *(summary_text(name, [summary], precise_value) or "no value" for name in names)]

@@ -3,7 +3,8 @@
 from collections.abc import Iterable, Mapping
 
 from splitbrain.actors.load import BUSY
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
+from splitbrain.experiments.text.amounts import share_text
 
 
 def saturated(services: Iterable[str], metrics: Mapping[str, float]) -> dict[str, str]:
@@ -14,7 +15,7 @@ def saturated(services: Iterable[str], metrics: Mapping[str, float]) -> dict[str
         busy = metrics.get(f"utilisation_max{label}", 0)
         waited, worked = (metrics.get(f"{name}{label}", 0) for name in ("queue_p99_ms", "work_p99_ms"))
         if busy >= BUSY:
-            reasons[service] = f"saturated: {busy:.0%} busy"
+            reasons[service] = f"saturated: {share_text(busy)} busy"
         elif waited > worked:
-            reasons[service] = f"saturated: a wait of {format_metric('queue_p99_ms', waited)}"
+            reasons[service] = f"saturated: a wait of {precise_value('queue_p99_ms', waited)}"
     return reasons

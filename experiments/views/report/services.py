@@ -5,7 +5,8 @@ from typing import NamedTuple
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.services import caller
-from splitbrain.experiments.results.overview.formatting import format_metric, plain
+from splitbrain.experiments.results.overview.formatting import precise_value
+from splitbrain.experiments.text.amounts import PRECISE, number_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.services import BY_CALLER, BY_SERVICE, by_service
 from splitbrain.experiments.views.report.call_graph import Box, picture
@@ -66,7 +67,7 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
 
 
 def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str) -> list[Child]:
-    return [str(format_metric(metric, metrics.get(metric + label))) for metric in columns.values()]
+    return [precise_value(metric, metrics.get(metric + label)) for metric in columns.values()]
 
 
 def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str, str]:
@@ -77,12 +78,12 @@ def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str
 
     p99, most, unanswered = of("latency_p99_ms"), of("latency_max_ms"), of("unanswered")
     slowest = (
-        f"p99 {format_metric('latency_p99_ms', p99)}"
+        f"p99 {precise_value('latency_p99_ms', p99)}"
         if p99 is not None
-        else f"max {format_metric('latency_max_ms', most)}"
+        else f"max {precise_value('latency_max_ms', most)}"
     )
     return (
-        str(format_metric("throughput_ops_s", of("throughput_ops_s"))),
+        precise_value("throughput_ops_s", of("throughput_ops_s")),
         slowest,
-        f"{plain(unanswered)} unanswered" if unanswered else "",
+        f"{number_text(unanswered, PRECISE)} unanswered" if unanswered else "",
     )

@@ -6,13 +6,14 @@ from typing import Any
 import msgspec
 
 from splitbrain.chaos.schedule import names_in
+from splitbrain.chaos.words import time_words
 from splitbrain.experiments.define.plan import Step, encode, timeline
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.parameters import parameters_of
 from splitbrain.experiments.measure.recording.fault_details import shown_detail
 from splitbrain.experiments.results.judge.step_records import step_records
 from splitbrain.experiments.results.overview.caveats import of_recoveries
-from splitbrain.experiments.results.overview.formatting import at, duration, plain, recovery_text
+from splitbrain.experiments.results.overview.formatting import at, precise_time, recovery_text
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.recorded import recording_of
@@ -65,10 +66,10 @@ def _faults(rows: list[FaultImpact]) -> Markup:
     cells: list[list[Child]] = []
     for row in rows:
         fault = row.fault
-        lasted = "until the end" if fault.healed_ns is None else str(duration(fault.healed_ns - fault.injected_ns))
+        lasted = "until the end" if fault.healed_ns is None else precise_time(fault.healed_ns - fault.injected_ns)
         recovered = recovery_text(row.recovery)
         name = [fault.fault, h("span", fault.step, cls="more") if fault.step else None]
-        counts = (plain(row.hit.messages), plain(row.hit.operations), plain(row.hit.nodes))
+        counts = (f"{row.hit.messages:,}", f"{row.hit.operations:,}", f"{row.hit.nodes:,}")
         cells.append(
             [
                 name,
@@ -139,7 +140,7 @@ def _time_of(step: Step) -> str:
     }
     for word, ends_ns in named.items():
         if ends_ns[-1] is not None:
-            ends = (str(duration(time_ns)) for time_ns in dict.fromkeys(ends_ns) if time_ns is not None)
+            ends = (time_words(time_ns) for time_ns in dict.fromkeys(ends_ns) if time_ns is not None)
             parts.append(f"{word} {' to '.join(ends)}")
     return ", ".join(parts) or "at its turn"
 
@@ -164,10 +165,10 @@ def machine_section(stored: StoredRun) -> Markup:
     origin, summary = stored.origin, stored.summary
     run = [("run", origin.run), ("group", origin.group), ("commit", origin.commit or "not known")]
     if summary is not None:
-        run.append(("took", str(duration(summary.wall_s * 1e9))))
+        run.append(("took", precise_time(summary.wall_s * 1e9)))
         if summary.virtual_s is not None:
-            run.append(("simulated", str(duration(summary.virtual_s * 1e9))))
-        run.append(("messages", plain(summary.messages)))
+            run.append(("simulated", precise_time(summary.virtual_s * 1e9)))
+        run.append(("messages", f"{summary.messages:,}"))
         run.append(("digest", summary.digest or "none: real time does not repeat bit by bit"))
     versions = [(name, str(version)) for name, version in origin.versions.items()]
     machine = [(name.removesuffix("_bytes"), _machine(name, value)) for name, value in origin.machine.items()]

@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.measure.over_seeds import statistic_name
-from splitbrain.experiments.results.overview.formatting import format_metric, plain
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Metrics, as_in_cells, key_metrics, summary_text, value_in
@@ -84,11 +84,11 @@ def metrics_of(runs: Sequence[StoredRun]) -> list[str]:
 
 def metric_table(columns: Sequence[Runs], metrics: list[str]) -> Markup:
     """A table with a row for each metric and a column for each variant."""
-    rows: list[list[Child]] = [["runs", *(plain(len(side.runs)) for side in columns)]]
+    rows: list[list[Child]] = [["runs", *(f"{len(side.runs):,}" for side in columns)]]
     for name in metrics:
         metric = MetricName.parse(name).metric
         meaning = METRICS[metric].formula if metric in METRICS else ""
-        cells = (summary_text(name, [run.summary for run in side.runs], format_metric) for side in columns)
+        cells = (summary_text(name, [run.summary for run in side.runs], precise_value) for side in columns)
         about = h("span", h("code", name), f": {meaning}" if meaning else "", cls="more")
         rows.append([[_title(name, columns), about], *cells])
     head = [statistic_name(max(len(side.runs) for side in columns)) or "metric", *(side.name for side in columns)]
@@ -185,8 +185,8 @@ def run_list(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup:
         checks = {} if summary is None else {name: verdict.valid for name, verdict in summary.verdicts.items()}
         signs = h("div", [_check(name, valid) for name, valid in checks.items()], cls="checks")
         ended = word({"ok": True, "bad": False}.get(state, "unknown"), yes=words, no=words)
-        cells = (summary_text(name, [summary], format_metric) for name in shown)
-        rows.append([run_link(run.origin.run, pages), side, plain(run.plan.seed), ended, signs, *cells])
+        cells = (summary_text(name, [summary], precise_value) for name in shown)
+        rows.append([run_link(run.origin.run, pages), side, f"{run.plan.seed:,}", ended, signs, *cells])
     head = ["run", "variant", "seed", "outcome", "checks", *(_title(name, columns) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""
     without = next((run.origin.run for run in runs if run.origin.run not in pages), None)

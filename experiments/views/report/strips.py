@@ -8,7 +8,7 @@ from statistics import median
 
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report.axes import WIDE as WIDE  # a released name of this module
 from splitbrain.experiments.views.report.axes import Axis, is_wide
@@ -53,7 +53,7 @@ def _row(
     """One variant's row: its name, its runs as dots on the axis, and its median as a number."""
 
     def number(value: float) -> str:
-        return str(format_metric(metric, value))
+        return precise_value(metric, value)
 
     y = ROW_PX // 2
     dots = [
@@ -88,7 +88,7 @@ def _row(
 
 def _axis(metric: str, scale: Scale) -> Markup:
     """The axis, labelled with the smallest and the largest value."""
-    ends = dict.fromkeys(str(format_metric(metric, value)) for value in (scale.low, scale.high))
+    ends = dict.fromkeys(precise_value(metric, value) for value in (scale.low, scale.high))
     low, *high = (h("span", text) for text in ends)
     middle = h("span", "logarithmic") if scale.logarithmic else None
     return h("div", low, middle, high, cls="strip-axis" if high else "strip-axis alone")

@@ -8,7 +8,7 @@ import math
 from statistics import median
 
 from splitbrain.experiments.define.plan.plan import last_word
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.overview.surfaces import AxisValues, Surface
 from splitbrain.experiments.views.report.markup import Markup, h
 
@@ -27,7 +27,7 @@ def drawn(surface: Surface) -> Markup:
             cells.append(h("td", surface.words(cell), cls=cls, style=f"--heat:{_shade(surface, cell)}%"))
         body.append(h("tr", h("th", f"{last_word(surface.axes[0])} {row}", scope="row"), cells))
     heads = [h("th", f"{last_word(surface.axes[1])} {column}", scope="col", cls="figure") for column in columns]
-    lines = " and ".join(str(format_metric(surface.metric, claimed)) for claimed in surface.figures)
+    lines = " and ".join(precise_value(surface.metric, claimed) for claimed in surface.figures)
     about = f" A line marks where it passes {lines}, as claimed." if lines else ""
     return h(
         "div",

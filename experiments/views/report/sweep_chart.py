@@ -11,7 +11,7 @@ from typing import NamedTuple
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.report.axes import (
     Axis,
     category_axis,
@@ -87,7 +87,7 @@ def plot(
     x = {value: category_axis(len(values)).percent(index) for index, value in enumerate(values)}
     labels, labels_px = _labels(x, height_px)
     marks = (
-        [grid_line(y.px(tick), str(format_metric(metric, tick))) for tick in ticks],
+        [grid_line(y.px(tick), precise_value(metric, tick)) for tick in ticks],
         h("text", "logarithmic", x="100%", y=-4, text_anchor="end") if y.is_logarithmic else None,
         labels,
         [h("g", _marks(line, x, y, index), style=_colour(index)) for index, line in enumerate(lines)],
@@ -167,7 +167,7 @@ def _key(name: str, index: int) -> Markup:
 
 def _table(metric: str, setting: str, values: Sequence[str], series: Mapping[str, Sequence[Dot]]) -> Markup:
     def cell(over: OverSeeds | None) -> str:
-        return over.text(lambda value: str(format_metric(metric, value))) if over else str(format_metric(metric, None))
+        return over.text(lambda value: precise_value(metric, value)) if over else precise_value(metric, None)
 
     rows: list[list[Child]] = [
         [name, *(cell(by_setting.get(value)) for value in values)]

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.overview.tradeoff import LATENCY, STALE, Point, chart_points
 from splitbrain.experiments.views.report.axes import Axis, grid_line, linear_ticks
 from splitbrain.experiments.views.report.markup import Markup, h
@@ -27,11 +27,8 @@ def tradeoff_chart(points: Sequence[Point]) -> Markup:
     x = Axis(0, shares[-1], start=2, end=94)
     latencies_ms, y = vertical_axis([0, points[-1].latency_ms])
     marks = (
-        [grid_line(y.px(tick), str(format_metric(LATENCY, tick))) for tick in latencies_ms],
-        [
-            h("text", str(format_metric(STALE, tick)), x=x.percent(tick), y=HEIGHT_PX + 20, cls="middle")
-            for tick in shares
-        ],
+        [grid_line(y.px(tick), precise_value(LATENCY, tick)) for tick in latencies_ms],
+        [h("text", precise_value(STALE, tick), x=x.percent(tick), y=HEIGHT_PX + 20, cls="middle") for tick in shares],
         h("text", "stale reads", x="50%", y=HEIGHT_PX + 42, cls="middle strong"),
         h("g", [_dot(point, x, y) for point in points], style="color:var(--kind-0)"),
         _names(points, x, y) if len(points) <= MOST_NAMES else None,
@@ -46,7 +43,7 @@ def tradeoff_chart(points: Sequence[Point]) -> Markup:
 
 
 def _dot(point: Point, x: Axis, y: Axis) -> Markup:
-    title = f"{point.name}: {format_metric(LATENCY, point.latency_ms)}, {format_metric(STALE, point.stale_share)} stale"
+    title = f"{point.name}: {precise_value(LATENCY, point.latency_ms)}, {precise_value(STALE, point.stale_share)} stale"
     return h("circle", h("title", title), cx=x.percent(point.stale_share), cy=y.px(point.latency_ms), r=5)
 
 

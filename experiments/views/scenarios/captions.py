@@ -12,9 +12,6 @@ from collections.abc import Collection, Iterator
 from splitbrain.experiments.results.harms.cells.words import (
     FEW,
     in_runs,
-    latency_text,
-    length_text,
-    rate_text,
     short_whom,
     spaced,
 )
@@ -22,7 +19,7 @@ from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import users_in
 from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.short_amounts import short_amount
+from splitbrain.experiments.text.amounts import amount_text, share_text, time_text
 from splitbrain.experiments.views.periods.details import TIMED_OUT
 from splitbrain.experiments.views.tables.table import Caption, InShort
 
@@ -75,7 +72,7 @@ def _main_captions(cell: Cell, everyone: Collection[UserGroup]) -> Iterator[Capt
         time = max(cell.unanswered, key=lambda time: (time.runs, time.lengths.high_ms))
         who = "some users" if time.other_users else short_whom(time.users, everyone)
         length_ms = time.lengths.high_ms
-        text = spaced(who, "down", length_text(length_ms))
+        text = spaced(who, "down", time_text(length_ms))
         caption = Caption(text, "down", time.users, (length_ms,), time.runs, time.lasts_to_end)
         yield _after_heal(caption) if time.is_after_heal else caption
     for shares in (cell.unusual("failed"), cell.unusual("refused")):
@@ -84,8 +81,8 @@ def _main_captions(cell: Cell, everyone: Collection[UserGroup]) -> Iterator[Capt
             yield _of_share(largest, everyone)
     for rate in cell.rates:
         users = frozenset(group for group in everyone if group.workload == rate.workload)
-        length = f"for {length_text(rate.length_ms)}" if rate.length_ms else ""
-        text = spaced(short_whom(users, everyone), rate_text(rate.ops_s), length)
+        length = f"for {time_text(rate.length_ms)}" if rate.length_ms else ""
+        text = spaced(short_whom(users, everyone), amount_text(rate.ops_s or 0, "ops/s"), length)
         yield Caption(text, "throughput", users, (rate.ops_s, rate.length_ms or 0), rate.runs, rate.lasts_to_end)
 
 
@@ -94,7 +91,7 @@ def _of_answers(cell: Cell, everyone: Collection[UserGroup]) -> Iterator[Caption
     latency = max(cell.latencies, key=lambda latency: latency.raised_ms, default=None)
     if latency and latency.raised_ms:
         users = frozenset(group for raised in cell.latencies for group in raised.raised_users)
-        text = spaced(_regions_text(users, everyone), "slow", latency_text(latency.raised_ms))
+        text = spaced(_regions_text(users, everyone), "slow", time_text(latency.raised_ms))
         yield Caption(text, "slow", users, (latency.raised_ms,), latency.runs, latency.lasts_to_end)
     elif slow := cell.unusual("slow"):
         yield _of_share(max(slow, key=lambda share: share.requests), everyone)
@@ -114,11 +111,11 @@ def _regions_text(users: Collection[UserGroup], everyone: Collection[UserGroup])
 
 def _of_share(share: Share, everyone: Collection[UserGroup]) -> Caption:
     """`eu 8% fail 9.9 s`, `98% stale`, `23% slow 180 ms`, `4 failed`."""
-    percent, values = short_amount(share.share, "share"), (share.share, share.length_ms)
+    percent, values = share_text(share.share), (share.share, share.length_ms)
     if share.is_only_counted:
         return Caption(f"{share.requests:,} {share.kind}", share.kind, frozenset(), (share.requests,), share.runs)
     if share.kind == "slow":
-        text = spaced(short_whom(share.users, everyone), percent, "slow", latency_text(max(share.p50s_ms)))
+        text = spaced(short_whom(share.users, everyone), percent, "slow", time_text(max(share.p50s_ms)))
         values = share.share, max(share.p50s_ms)
     elif share.kind == "stale":
         functions = {group.function for group in share.users}
@@ -126,5 +123,5 @@ def _of_share(share: Share, everyone: Collection[UserGroup]) -> Caption:
         text = spaced(short_whom(share.users, readers, noun=""), percent, "stale")
     else:
         verb = "fail" if share.kind == "failed" else "refused"
-        text = spaced(short_whom(share.users, everyone), percent, verb, length_text(share.length_ms))
+        text = spaced(short_whom(share.users, everyone), percent, verb, time_text(share.length_ms))
     return Caption(text, share.kind, share.users, values, share.runs, share.lasts_to_end)

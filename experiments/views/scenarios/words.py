@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from splitbrain.experiments.results.harms.cells.words import length_text
+from splitbrain.chaos.words import time_words
 from splitbrain.experiments.results.store.what_ran import machine_lines, what_ran, what_ran_in_short
 from splitbrain.experiments.results.survival.names import as_design
 from splitbrain.experiments.results.survival.table import Survival
@@ -30,15 +30,16 @@ def facts(table: Survival, width: int | None = None) -> list[str]:
 
 
 def _fault_length_text(table: Survival) -> str:
-    """`faults last 10 s` or `most faults last 10 s`, by the first fault of each run; empty unless most runs agree."""
-    faults = [summary.effects.faults[0] for _, summary in table.runs if summary.effects and summary.effects.faults]
-    lengths = [length_text((fault.healed_ns - fault.injected_ns) / 1e6) for fault in faults if fault.healed_ns]
-    if not lengths:
+    """`faults last 10 s` or `most faults last 10 s`, by the first step of each run; empty unless most runs agree."""
+    steps = [plan.chaos[0] for plan, _ in table.runs if plan.chaos]
+    lengths_ns = [step.for_ns for step in steps if step.for_ns and step.shortest_ns is None and not step.until]
+    if not lengths_ns:
         return ""
-    usual_length, count = Counter(lengths).most_common(1)[0]
-    if usual_length == length_text(0) or 2 * count <= len(faults):
+    usual_ns, count = Counter(lengths_ns).most_common(1)[0]
+    if 2 * count <= len(steps):
         return ""
-    return f"faults last {usual_length}" if count == len(faults) else f"most faults last {usual_length}"
+    text = f"faults last {time_words(usual_ns)}"
+    return text if count == len(steps) else f"most {text}"
 
 
 def heads(table: Survival) -> list[str]:

@@ -20,7 +20,7 @@ from splitbrain.experiments.results.overview.broken import all_broken, broken_li
 from splitbrain.experiments.results.overview.caveats import of_missing_values
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.check_results import PASSED, check_results, checker_of
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
@@ -100,7 +100,7 @@ def print_all_metrics(out: Console, done: Sequence[Finished]) -> None:
     names = dict.fromkeys(name for run in done for name in run.summary.metrics)
     plans, rows = [run.plan for run in done], []
     for name in names:
-        cells = (VariantCell(summary_text(name, runs, format_metric)) for runs in variants.values())
+        cells = (VariantCell(summary_text(name, runs, precise_value)) for runs in variants.values())
         rows.append(Row(name, with_margin(name, name, plans), tuple(cells)))
     statistic = statistic_name(max(map(len, variants.values()), default=0))
     out.print()
@@ -217,7 +217,7 @@ def _print_surfaces(out: Console, done: Sequence[Finished]) -> None:
             table.add_row(f"{last_word(surface.axes[0])} {row}", *cells)
         out.print(table)
         if surface.figures:
-            lines = " and ".join(str(format_metric(surface.metric, claimed)) for claimed in surface.figures)
+            lines = " and ".join(precise_value(surface.metric, claimed) for claimed in surface.figures)
             out.print(f"a star for each claimed value that it reaches: {lines}", soft_wrap=True, highlight=False)
         out.print()
 

@@ -8,6 +8,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
+from splitbrain.chaos.words import time_words
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import topology_of
@@ -38,7 +39,7 @@ from splitbrain.experiments.results.overview.check_results import (
     other_expectations,
     result_word,
 )
-from splitbrain.experiments.results.overview.formatting import format_metric, recovery_text, seconds
+from splitbrain.experiments.results.overview.formatting import precise_time, precise_value, recovery_text, seconds
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import judged_by, references
 from splitbrain.experiments.results.overview.readings import (
@@ -57,6 +58,7 @@ from splitbrain.experiments.results.store import Expected, Summary
 from splitbrain.experiments.results.store.lag import lag_bound
 from splitbrain.experiments.results.store.summary import Effects, untested_line
 from splitbrain.experiments.results.store.what_ran import Runs, what_ran
+from splitbrain.experiments.text.amounts import PRECISE, share_text
 from splitbrain.experiments.text.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.short_path import near
@@ -155,7 +157,7 @@ def _costs_line(summary: Summary) -> str:
     names = [name for name in key_metrics([metrics]) if name in costs and value_in(name, metrics) is not None]
     if STALE_AGE in names and metrics[STALE_AGE] == 0:
         names.remove(STALE_AGE)
-    return "  ".join(f"{title_of(name)}: {metric_text(name, [metrics], format_metric)}" for name in names)
+    return "  ".join(f"{title_of(name)}: {metric_text(name, [metrics], precise_value)}" for name in names)
 
 
 def print_metrics(out: Console, plan: Plan, summary: Summary, *, labels: bool = False) -> None:
@@ -164,7 +166,7 @@ def print_metrics(out: Console, plan: Plan, summary: Summary, *, labels: bool = 
     table = plain_table("metric", "value", right=1)
     for name in summary.metrics:
         if labels or (not MetricName.parse(name).labels and (name not in OF_OUTAGES or name in named)):
-            table.add_row(with_margin(name, name, [plan]), summary_text(name, [summary], format_metric))
+            table.add_row(with_margin(name, name, [plan]), summary_text(name, [summary], precise_value))
     out.print(table)
     for line in caveats.of_missing_values(summary.no_value, labelled=labels):
         out.print(line, soft_wrap=True)
@@ -272,7 +274,7 @@ def faults_table(effects: Effects) -> Table:
     """A table of the injected faults, with the time until operations succeeded again for good."""
     table = plain_table("fault", "hit", "at", "for", "recovered after", "messages hit", "ops unanswered", right=2)
     for fault in effects.faults:
-        lasted = "not healed" if fault.healed_ns is None else seconds(fault.healed_ns - fault.injected_ns)
+        lasted = "not healed" if fault.healed_ns is None else precise_time(fault.healed_ns - fault.injected_ns)
         cells = (lasted, recovery_text(fault), f"{fault.messages:,}", f"{fault.operations:,}")
         hit = with_ranges(short_lists(plain_detail(fault.fault, fault.detail)))
         name = fault.label or fault.fault
@@ -322,7 +324,9 @@ def ended(summary: Summary) -> Text:
 def _headline(plan: Plan, summary: Summary) -> Text:
     """Which run this is and how it ended."""
     line = Text(plan.title, style="bold")
-    line.append(f"  run {summary.run} on {plan.fabric}, seed {plan.seed}, {seconds(plan.duration_ns)}  ", style="none")
+    line.append(
+        f"  run {summary.run} on {plan.fabric}, seed {plan.seed}, {time_words(plan.duration_ns)}  ", style="none"
+    )
     line.append_text(ended(summary))
     return line.append(untested_count([[Run(plan, summary)]]), YELLOW)
 
@@ -355,7 +359,7 @@ def cell(metric: str, value: float | None) -> str:
         return ""
     unit = metric_definition(metric).unit
     if unit == "share":
-        return f"{value:.2%}"
+        return share_text(value, PRECISE)
     if value == int(value) and (unit == "count" or value == 0):
         return f"{int(value):,}"
     is_fraction = unit == "count" and abs(value) < 1  # a mean of counts may lie below one

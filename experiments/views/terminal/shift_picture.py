@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from math import exp, log
 
 from splitbrain.experiments.compare.comparison import ShiftRow
-from splitbrain.experiments.compare.words import format_value, missing_text, relative
+from splitbrain.experiments.compare.words import missing_text, precise_text, relative
 
 COLUMNS = 36  # width of the scale in characters
 LEAST_WIDTH = 80  # of a screen that has room for the scale
@@ -31,7 +31,7 @@ def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a", width: in
     yield f"{heading}  {_axis(span)}" if has_scale else heading
     for row in rows:
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
-        values = " ".join(format_value(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
+        values = " ".join(precise_text(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
         line = f"{name:<8} {values} {relative(row.ratio):>8}"
         yield f"{line}  {_bar(row, span).rstrip()}" if has_scale else line
         if counts := missing_text(row):

@@ -15,6 +15,7 @@ from rich.console import Console
 from support.command import Said, splitbrain, write
 from support.stores.compared_runs import compared, side, stored
 
+from splitbrain.compat.amounts import format_value
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.compare import words as told
 from splitbrain.experiments.compare.comparison import ShiftRow
@@ -147,7 +148,7 @@ class TestFigures:
          (None, "ms", "-"), (2_000_000, "bytes", "2,000,000 B"), (0.00123, "ms", "0.00123 ms")],
     )  # fmt: skip
     def test_a_figure_has_its_unit(self, value: float | None, unit: str, text: str) -> None:
-        assert told.format_value(value, unit) == text
+        assert format_value(value, unit) == text
 
     @pytest.mark.parametrize(
         ("ratio", "text"), [(1.25, "+25.0%"), (0.5, "-50.0%"), (1.0, "0.0%"), (0.9999, "0.0%"), (3.14, "x3.14")]

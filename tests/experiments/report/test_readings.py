@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain.experiments.results.judge.claims import Measured
-from splitbrain.experiments.results.overview.formatting import format_metric, recovery_text
+from splitbrain.experiments.results.overview.formatting import precise_value, recovery_text
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, key_metrics, metric_text, over_runs
 from splitbrain.experiments.views.notebook.plots import spread
 from splitbrain.experiments.views.overview.claim_words import with_range
@@ -30,7 +30,7 @@ def outages(**regions_ms):
     ],
 )
 def test_the_outage_is_that_of_the_worst_region(runs, text):
-    assert metric_text(WORST_OUTAGE, runs, format_metric) == text
+    assert metric_text(WORST_OUTAGE, runs, precise_value) == text
 
 
 def test_only_runs_with_several_regions_have_a_worst_one():
@@ -58,7 +58,7 @@ def test_a_recovery_that_was_not_seen_is_a_bound(state, text):
 def test_tables_claims_and_charts_mark_bounds_and_count_missing_seeds():
     runs = [{RECOVERY: 2000}, {RECOVERY: 4000, "unrecovered": 1}, {}]
     text = "> 3 s (2 to > 4, 2 of 3 runs)"
-    assert metric_text(RECOVERY, runs, format_metric) == text
+    assert metric_text(RECOVERY, runs, precise_value) == text
     assert with_range(Measured(RECOVERY, *over_runs(RECOVERY, runs))) == text
     dots = [Dot("1", run.get(RECOVERY), "", "", is_failed=False, is_bound="unrecovered" in run) for run in runs]
     assert text.replace(">", "&gt;") in sweep_chart(RECOVERY, "nodes", ["1"], {"raft": dots})

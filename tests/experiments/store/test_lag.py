@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.users.machine_lag import Means, is_due_to_lag
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.store.harms import Impact, LateTime
 from splitbrain.experiments.results.store.lag import Lag, LagRange, exact_metrics, lag_of
@@ -107,7 +107,7 @@ def test_an_open_value_reads_as_a_bound(name, measured, without_lag, is_open, bo
 def test_the_median_run_decides_whether_a_value_is_a_bound():
     def text(*factors):
         runs = [summary(metrics={P50: 12.0}, too_small=False, lag_factors={P50: factor}) for factor in factors]
-        return summary_text(P50, runs, format_metric)
+        return summary_text(P50, runs, precise_value)
 
     assert text(6, 1, 3) == "under 12 ms"
     assert text(6, 1, 1.1) == "12 ms"
@@ -188,7 +188,7 @@ def test_a_throughput_of_0_near_the_timeout_says_nothing():
 
 def test_a_lower_bound_that_is_mostly_lag_is_unknown():
     run = summary(metrics=METRICS | {"downtime_is_bound": 1}, lag_nears_timeout=True)
-    assert summary_text("downtime_ms", [run], format_metric) == "unknown"
+    assert summary_text("downtime_ms", [run], precise_value) == "unknown"
 
 
 def side(name, p50_ms, factor=1.0, metrics=(), **more):

@@ -94,7 +94,7 @@ class Silences:
             kind="silent_server",
             service=topology.service_of(longest_silent) if len(self._states) > 1 else "",
             servers=tuple(map(topology.name, sorted(servers.intersection(topology.peers(longest_silent))))),
-            timeout_ms=round(timeout_ns / MS, 1),
+            timeout_ms=timeout_ns / MS,
             has_retry=has_retry,
         )
 

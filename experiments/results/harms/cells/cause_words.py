@@ -5,8 +5,10 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, length_text, some, to_the_end
+from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, to_the_end
 from splitbrain.experiments.results.store.harms import Cause, Exit, FirstStartLoss, Outage, Reply
+from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.text.printable import one_line
 
 MOST_REQUESTS = 2 / 3  # a cause is stated only if it held for this share of the requests
@@ -41,7 +43,7 @@ def cause_text(cause: Cause, plan: Plan | None = None) -> str:
             return "loss; try transport: tcp"
         case "silent_server":
             retry = _retry_text(cause, plan) if cause.has_retry else "no retry"
-            timeout = f" (timeout {length_text(cause.timeout_ms)}, {retry})" if cause.timeout_ms else ""
+            timeout = f" (timeout {duration_text(round(cause.timeout_ms * 1e6))}, {retry})" if cause.timeout_ms else ""
             who = "callers" if cause.service else "clients"
             return f"{who} wait for a silent server{of_service}{timeout}"
         case "error":
@@ -49,15 +51,15 @@ def cause_text(cause: Cause, plan: Plan | None = None) -> str:
 
 
 def _retry_text(cause: Cause, plan: Plan | None) -> str:
-    """`retry after 0.4 s`, if all callers with the cause's timeout that retry do so after the same time."""
+    """`retry after 400ms`, if all callers with the cause's timeout that retry do so after the same time."""
     callers = [*plan.workloads, *(part.system for part in plan.parts)] if plan else []
     after_ns = set()
     for caller in callers:
         retry, timeout_ns = caller.settings.get("retry"), caller.settings.get("timeout_ns")
-        has_same_timeout = isinstance(timeout_ns, int) and round(timeout_ns / 1e6, 1) == cause.timeout_ms
+        has_same_timeout = isinstance(timeout_ns, int) and timeout_ns / 1e6 == cause.timeout_ms
         if has_same_timeout and isinstance(retry, dict) and retry.get("attempts", 1) > 1 and "after_ns" in retry:
             after_ns.add(retry["after_ns"])
-    return f"retry after {length_text(after_ns.pop() / 1e6)}" if len(after_ns) == 1 else "with retries"
+    return f"retry after {duration_text(after_ns.pop())}" if len(after_ns) == 1 else "with retries"
 
 
 def only_reply_text(reply: Reply) -> str:
@@ -113,14 +115,14 @@ def outage_text(outage: Outage, *, has_length: bool = True, is_short: bool = Fal
     """`no leader with a quorum for 15 s`, or in short `no leader for 15 s`. A failover is `new leader after 1.2 s`."""
     of_service = f" of {outage.service}" if outage.service else ""
     if outage.is_failover:
-        return f"new leader{of_service} after {length_text(outage.length_ms)}"
+        return f"new leader{of_service} after {time_text(outage.length_ms)}"
     text = cause_text(outage.cause)
     if is_short and outage.kind == "no_leader" and not outage.stalled_leaders:
         text = f"no leader{of_service}"
     if outage.is_of_some_keys:
         text += " for some keys"
     if has_length:
-        text += f" for {length_text(outage.length_ms)}"
+        text += f" for {time_text(outage.length_ms)}"
         text += " in all" if outage.bursts > 1 else ""
         text += to_the_end(outage.lasts_to_end)
     return text

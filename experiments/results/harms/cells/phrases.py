@@ -11,9 +11,7 @@ from splitbrain.experiments.results.harms.cells.user_names import singular
 from splitbrain.experiments.results.harms.cells.words import (
     FEW,
     Whom,
-    latency_text,
     lengths_text,
-    rate_text,
     readers_of,
     spaced,
     whom,
@@ -21,6 +19,7 @@ from splitbrain.experiments.results.harms.cells.words import (
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.amounts import number_text, time_text
 
 
 def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = False) -> str:
@@ -41,7 +40,8 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = F
         return spaced("no answers", named.as_receivers, when, f"({harm.count:,} {harm.slot}{waited})")
 
     if _has_less_throughput(harm):
-        rates = f"{rate_text(harm.throughput_ops_s)} instead of {rate_text(harm.usual_throughput_ops_s)}"
+        rate, usual_rate = harm.throughput_ops_s or 0, harm.usual_throughput_ops_s or 0
+        rates = f"{number_text(rate)}/s instead of {number_text(usual_rate)}/s"
         text = spaced(rates, named.after_noun, when)  # `53/s instead of 232/s for 2 s`
         if harm.kind == "failed":
             text += f" ({harm.count:,} {harm.slot})"
@@ -108,8 +108,8 @@ def _verb(harm: Harm) -> str:
 
 def _latencies_text(harm: Harm) -> str:
     """`mean 180 ms, at most 360 ms`. Runs of earlier releases stored no mean, and have the median."""
-    typical = latency_text(harm.mean_wait_ms or harm.wait_ms or 0)
-    longest = latency_text(harm.longest_wait_ms or 0)
+    typical = time_text(harm.mean_wait_ms or harm.wait_ms or 0)
+    longest = time_text(harm.longest_wait_ms or 0)
     if typical == longest:
         return longest
     if harm.mean_wait_ms:

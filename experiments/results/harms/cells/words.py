@@ -11,9 +11,9 @@ from splitbrain.experiments.results.harms.cells.user_names import requests_text,
 from splitbrain.experiments.results.store.harms import DELIVERY, Harm, Impact
 from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.amounts import time_range_text, time_text
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.text.short_amounts import digits, short_amount
 
 FEW = 5  # of fewer requests, a phrase gives only the count, since their share or length would mean little
 APART = 1.5  # if one latency is so many times another, a phrase gives both
@@ -76,32 +76,13 @@ def in_runs_entry(count: int, runs: int) -> str:
     return f"in {count}/{runs} runs" if 0 < count < runs else ""
 
 
-def length_text(length_ms: float) -> str:
-    """A rounded length of time: `60 ms`, `0.3 s`, `2 s`, `11 s`."""
-    if length_ms < 95:  # from here on, it rounds to 0.1 s
-        return f"{max(1, length_ms):.0f} ms"
-    length_s = length_ms / 1e3
-    if length_ms < 9_950:  # from here on, it rounds to 10 s
-        return f"{length_s:.1f}".removesuffix(".0") + " s"
-    return f"{length_s:,.0f} s"
-
-
 def lengths_text(harm: Harm) -> str:
     """How long a harm lasted: `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
-    length = length_text(harm.length_ms or 0)
+    length = time_text(harm.length_ms or 0)
     text = f"in {harm.bursts:,} bursts, {length} in all" if harm.bursts > 1 else f"for {length}"
     if harm.lasts_to_end:
         text += ", to the end"
     return text
-
-
-def latency_text(latency_ms: float) -> str:
-    """A latency as the tables of metrics print it: `180 ms`, `1.4 s`."""
-    return short_amount(latency_ms, "ms")
-
-
-def rate_text(rate_ops_s: float | None) -> str:
-    return f"{digits(rate_ops_s or 0)}/s"
 
 
 def range_text(latencies_ms: Sequence[float], *, has_lag: bool = False, apart: float = APART) -> str:
@@ -110,14 +91,12 @@ def range_text(latencies_ms: Sequence[float], *, has_lag: bool = False, apart: f
     With `has_lag`, the machine's lag leaves some open, so that only a bound is known: `under 400 ms`.
     They are close unless one is `apart` times another.
     """
-    highest = latency_text(max(latencies_ms))
+    highest = time_text(max(latencies_ms))
     if has_lag:
         return f"{UNDER} {highest}"
     if max(latencies_ms) < apart * min(latencies_ms):
         return highest
-    unit = highest.split()[-1]
-    lowest = latency_text(min(latencies_ms)).removesuffix(f" {unit}")
-    return f"{lowest} to {highest}"
+    return time_range_text(min(latencies_ms), max(latencies_ms))
 
 
 def are_apart(latencies_ms: Sequence[float]) -> bool:

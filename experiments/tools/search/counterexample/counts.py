@@ -5,7 +5,7 @@ from math import sqrt
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
-from splitbrain.experiments.results.harms.cells.words import FEW, latency_text, length_text, whom
+from splitbrain.experiments.results.harms.cells.words import FEW, whom
 from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.slow_limits import Limits, is_slow
@@ -15,6 +15,7 @@ from splitbrain.experiments.results.periods.run import CountedRun
 from splitbrain.experiments.results.periods.usual import UsualWait
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.views.periods.final_state import CAME_BACK, came_back
 
 ABOUT = 0.05  # two values differ only by more than this share of the higher
@@ -158,7 +159,7 @@ def are_alike(counts: Counts, other: Counts) -> bool:
 
 def value_text(column: Column, value: float) -> str:
     if column.unit == "time":
-        return length_text(value) if value else "0"
+        return time_text(value) if value else "0"
     if column.unit == "wait":
-        return latency_text(value) if value else "-"
+        return time_text(value) if value else "-"
     return f"{value:,.0f}"

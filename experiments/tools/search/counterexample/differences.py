@@ -8,15 +8,15 @@ from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
-from splitbrain.experiments.results.harms.cells.words import length_text
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.check_results import other_expectations
-from splitbrain.experiments.results.overview.formatting import format_metric
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import DOWNTIME, OUTAGE, metric_text
 from splitbrain.experiments.results.overview.results import named_metrics
 from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.results.store.summary import Effects, Summary
+from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.tools.search.counterexample.counts import ANSWERS, FAILED, Counts, differ, value_text
 
 REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report, smallest factor to report)
@@ -149,7 +149,7 @@ def _no_answers(run: Run) -> tuple[float, str]:
     """The longest time without answers that a run's cells state, in ms and in words."""
     if (outage := longest_outage_of_run(run.impact)) is None:
         return 0, "0 s"
-    return outage.length_ms, bounded(length_text(outage.length_ms), is_bound=outage.lasts_to_end)
+    return outage.length_ms, bounded(time_text(outage.length_ms), is_bound=outage.lasts_to_end)
 
 
 def _metrics(run: Run, without: Run) -> Iterator[Difference]:
@@ -159,8 +159,8 @@ def _metrics(run: Run, without: Run) -> Iterator[Difference]:
         if value is None or value_without is None:  # such as the recovery time of a run without faults
             continue
         if _is_worse(metric, value, value_without):
-            text = f"{with_margin(metric, metric, [plan])}: {metric_text(metric, [summary.metrics], format_metric)}"
-            text_without = metric_text(metric, [summary_without.metrics], format_metric)
+            text = f"{with_margin(metric, metric, [plan])}: {metric_text(metric, [summary.metrics], precise_value)}"
+            text_without = metric_text(metric, [summary_without.metrics], precise_value)
             is_stated = metric not in (DOWNTIME, OUTAGE) or metric in named_metrics([plan])
             yield Difference("metric", metric, value, value_without, text, text_without, is_stated)
 

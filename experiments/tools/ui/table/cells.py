@@ -7,9 +7,10 @@ from functools import partial
 from splitbrain.experiments.compare.designs.setting_notes import usual_note
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
-from splitbrain.experiments.results.overview.formatting import format_metric, plain
+from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, regions_text
 from splitbrain.experiments.results.store.listed_plans import with_peers
+from splitbrain.experiments.text.amounts import PRECISE, number_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.ui.group_result import group_result
 from splitbrain.experiments.tools.ui.layout import address, changed_address
@@ -174,8 +175,8 @@ def value_text(row: Row, metric: str) -> str:
 def in_column(metric: str, value: float | None) -> str:
     """A value to be read among others. Milliseconds stay, because 1.5 s below 1.5 ms is easily misread."""
     if value is not None and metric_definition(metric).unit == "ms":
-        return f"{plain(value)} ms"
-    return str(format_metric(metric, value))
+        return f"{number_text(value, PRECISE)} ms"
+    return precise_value(metric, value)
 
 
 def started(created_ns: int) -> str:
