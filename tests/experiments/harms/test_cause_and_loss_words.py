@@ -16,10 +16,11 @@ from splitbrain.experiments.results.store.harms import Cause
     ("fields", "text"),
     [
         ({}, "clients wait for a silent server"),
-        ({"timeout_ms": 500}, "clients wait for a silent server (timeout 0.5 s, no retry)"),
+        ({"timeout_ms": 500}, "clients wait for a silent server (timeout 500ms, no retry)"),
+        ({"timeout_ms": 1_250}, "clients wait for a silent server (timeout 1250ms, no retry)"),
         (
             {"timeout_ms": 2_000, "has_retry": True, "service": "db"},
-            "callers wait for a silent server of db (timeout 2 s, with retries)",
+            "callers wait for a silent server of db (timeout 2s, with retries)",
         ),
     ],
 )
@@ -34,10 +35,10 @@ def patience(timeout_ms=2_000, attempts=3, after_ms=400):
 @pytest.mark.parametrize(
     ("of_workloads", "of_system", "retry"),
     [
-        pytest.param([patience()], {}, "retry after 0.4 s", id="of clients"),
-        pytest.param([patience(timeout_ms=5_000)], patience(after_ms=50), "retry after 50 ms", id="of a service"),
-        pytest.param([patience(), patience()], {}, "retry after 0.4 s", id="callers that agree"),
-        pytest.param([patience(attempts=1, after_ms=900), patience()], {}, "retry after 0.4 s", id="one never retries"),
+        pytest.param([patience()], {}, "retry after 400ms", id="of clients"),
+        pytest.param([patience(timeout_ms=5_000)], patience(after_ms=50), "retry after 50ms", id="of a service"),
+        pytest.param([patience(), patience()], {}, "retry after 400ms", id="callers that agree"),
+        pytest.param([patience(attempts=1, after_ms=900), patience()], {}, "retry after 400ms", id="one never retries"),
         pytest.param([patience(), patience(after_ms=900)], {}, "with retries", id="callers that differ"),
         pytest.param([patience(timeout_ms=5_000)], {}, "with retries", id="nobody has the timeout"),
         pytest.param([{"timeout_ns": 2_000 * MS, "retry": {"attempts": 3}}], {}, "with retries", id="no time"),
@@ -47,7 +48,7 @@ def test_a_retry_has_its_time_if_all_callers_with_that_timeout_agree(of_workload
     workloads = tuple(WorkloadPlan(called="shop", name="register", settings=settings) for settings in of_workloads)
     plan = replace(PLAN, workloads=workloads, system=PartPlan(name="proxy", settings=of_system))
     cause = Cause(kind="silent_server", timeout_ms=2_000, has_retry=True)
-    text = f"clients wait for a silent server (timeout 2 s, {retry})"
+    text = f"clients wait for a silent server (timeout 2s, {retry})"
     assert cause_text(cause, plan) == text
     assert cause_text(replace(cause, has_slow_start=True), plan) == f"{text}; then a slow restart"
 

@@ -47,11 +47,11 @@ def test_latencies_say_how_many_operations_had_none() -> None:
 @pytest.mark.parametrize(
     ("took_ms", "nodes", "retry", "says"),
     [
-        (2_021, 1, {}, "after 2 s"),
-        (1_999, 1, {}, "after 2 s"),  # the requests were on their way when the server fell
+        (2_021, 1, {}, "after 2s"),
+        (1_999, 1, {}, "after 2s"),  # the requests were on their way when the server fell
         (2_021, 0, {}, ""),  # nobody was down: it was no time-out that took so long
         (700, 1, {}, ""),  # shorter than any client waits for one server
-        (700, 1, {"attempts": 2, "after_ns": 300 * MS}, "after 300 ms"),
+        (700, 1, {"attempts": 2, "after_ns": 300 * MS}, "after 300ms"),
     ],
 )
 def test_a_recovery_that_holds_a_clients_time_out_says_so(took_ms: int, nodes: int, retry: dict, says: str) -> None:

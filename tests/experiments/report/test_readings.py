@@ -25,7 +25,7 @@ def outages(**regions_ms):
     [
         ([outages(eu=8100, us=200)], "8.1 s in eu"),
         ([outages(eu=8000, us=200), outages(eu=1, us=2000), outages(eu=9000, us=1)], "8 s (2 to 9) in eu or us"),
-        ([outages(eu=0, us=0)], "0 s"),
+        ([outages(eu=0, us=0)], "0 ms"),
         ([outages(eu=100)], "100 ms"),
     ],
 )
