@@ -2,38 +2,25 @@
 
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.sides.pairing import BASELINE
-from splitbrain.experiments.compare.users.measures import (
-    ANSWERED,
-    DOWNTIME,
-    FAILED,
-    FAILOVER,
-    FINAL_OUTAGE,
-    MEAN,
-    MEDIAN,
-    REFUSED,
-    SERVED,
-    STALE,
-    TAIL,
-    THROUGHPUT,
-)
+from splitbrain.experiments.compare.users import measures
 from splitbrain.experiments.measure.metrics import metric_definition
 
 NO_VALUE = "-"
 
 # The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's.
 FORMS = {
-    DOWNTIME: "serves {b} of {requests} in time, not {a}",  # a downtime is quoted as the share served
-    SERVED: "serves {b} of {requests} in time, not {a}",
-    ANSWERED: "answers {b} of {requests}, not {a}",
-    REFUSED: "refuses {b} of {requests}, not {a}",
-    FAILED: "fails {b} of {requests}, not {a}",
-    FINAL_OUTAGE: "never recovers, with no answers {for_users} in the last {b}",
-    FAILOVER: "has outages of {b}, not {a}",
-    THROUGHPUT: "completes {b} {for_users}, not {a}",
-    MEDIAN: "answers {users} in {b}, not {a}",
-    TAIL: "has a p99 of {b} {for_users}, not {a}",
-    MEAN: "has a mean latency of {b} {for_users}, not {a}",
-    STALE: "has {b} stale reads {among_users}, not {a}",
+    measures.DOWNTIME: "serves {b} of {requests} in time, not {a}",  # a downtime is quoted as the share served
+    measures.SERVED: "serves {b} of {requests} in time, not {a}",
+    measures.ANSWERED: "answers {b} of {requests}, not {a}",
+    measures.REFUSED: "refuses {b} of {requests}, not {a}",
+    measures.FAILED: "fails {b} of {requests}, not {a}",
+    measures.FINAL_OUTAGE: "never recovers, with no answers {for_users} in the last {b}",
+    measures.FAILOVER: "has outages of {b}, not {a}",
+    measures.THROUGHPUT: "completes {b} {for_users}, not {a}",
+    measures.MEDIAN: "answers {users} in {b}, not {a}",
+    measures.TAIL: "has a p99 of {b} {for_users}, not {a}",
+    measures.MEAN: "has a mean latency of {b} {for_users}, not {a}",
+    measures.STALE: "has {b} stale reads {among_users}, not {a}",
 }
 RECOVERY_FORM = "recovers, while the baseline has no answers {for_users} in the last {a}"
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
@@ -49,7 +36,7 @@ def clause(finding: Finding, letter: str) -> str:
     text = _clause_on_check(finding) if finding.kind in ("check", "expect") else _clause_on_values(finding, letter)
     if finding.when:
         text += f", {finding.when}"
-    elif finding.measure not in (None, FINAL_OUTAGE) and not finding.is_calm:
+    elif finding.measure not in (None, measures.FINAL_OUTAGE) and not finding.is_calm:
         text += ", over the whole run"
     if finding.in_runs:
         text += f", {finding.in_runs}"
@@ -96,7 +83,7 @@ def _form(finding: Finding, letter: str) -> str:
     """The form of the clause on a metric or on what users saw."""
     if not finding.has_figures(letter):
         return WITHOUT_FIGURES
-    if finding.measure is FINAL_OUTAGE and finding.word == "better":
+    if finding.measure is measures.FINAL_OUTAGE and finding.word == "better":
         return RECOVERY_FORM
     if finding.measure:
         return FORMS[finding.measure]

@@ -8,26 +8,10 @@ from collections.abc import Sequence
 
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.outcome import SideVerdict
-from splitbrain.experiments.compare.users.measures import (
-    ANSWERED,
-    DOWNTIME,
-    FAILED,
-    FAILOVER,
-    FINAL_OUTAGE,
-    MEAN,
-    MEDIAN,
-    REFUSED,
-    SERVED,
-    TAIL,
-    THROUGHPUT,
-)
+from splitbrain.experiments.compare.users.measures import AVAILABILITY, FAILOVER, SPEED
 
 MOST_CLAUSES = 2  # before the `but` of a sentence, and again after it
 LEAST_SHARE_OF_FIRST = 0.5  # a plainer finding may replace the first on its subject if it has this share of its size
-
-# The measures of one subject, the most familiar first. They tend to move together, so a sentence quotes only one.
-AVAILABILITY = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FINAL_OUTAGE, FAILOVER)
-SPEED = (MEDIAN, THROUGHPUT, TAIL, MEAN)
 
 
 def halves(verdict: SideVerdict, most: int = MOST_CLAUSES) -> tuple[list[Finding], list[Finding]]:

@@ -13,12 +13,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments.compare.answer.clauses import clause
-from splitbrain.experiments.compare.answer.doubts import (
-    FEW_REQUESTS,
-    fewest_seeds,
-    has_few_requests,
-    lacks_seeds,
-)
+from splitbrain.experiments.compare.answer.doubts import FEW_REQUESTS, fewest_seeds, has_few_requests, lacks_seeds
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.findings import findings_of, unjudged_latencies
 from splitbrain.experiments.compare.answer.possible_losses import (

@@ -17,11 +17,11 @@ from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
     LATENCIES,
-    MEAN,
     MEASURES,
     MEDIAN,
     SERVED,
     THROUGHPUT,
+    WAITS,
     Measure,
     quoted_measure,
 )
@@ -102,8 +102,7 @@ def _without_latencies_due_to_election(moves: Sequence[_Move]) -> list[_Move]:
     This is for sides whose new leaders fell into different regions by chance, which changes the latencies by itself.
     """
     words_before_faults = {move.change.word for move in moves if move.measure in LATENCIES and move.is_before_faults}
-    latencies = (*LATENCIES, MEAN)
-    return [move for move in moves if move.measure not in latencies or move.change.word in words_before_faults]
+    return [move for move in moves if move.measure not in WAITS or move.change.word in words_before_faults]
 
 
 def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, letter: str) -> list[_Move]:

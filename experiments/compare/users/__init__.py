@@ -26,7 +26,7 @@ The tests
     samples.py        the cells that are tested, with a value for each seed
     least_changes.py  whether a change is large enough to matter
     certainty.py      whether it is sure, probable or possible (noise.py: the chance that noise made it)
-    few_seeds.py      a large change that only some seeds have
+    one_sided_cells.py  the same for a harm that only one side has
     machine_lag.py    counts only the changes that are there with and without the lag of a busy machine
     new_harms.py      a harm that only one side has
     sections.py       arranges the cells for display (crowds.py: who shares a row; cell_metrics.py: for the JSON)

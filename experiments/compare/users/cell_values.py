@@ -7,23 +7,13 @@ groups of users. A *delivery* is a message that reaches a consumer; no client wa
 from collections import Counter
 from dataclasses import replace
 from itertools import product
+from math import inf
 from typing import NamedTuple, TypeAlias
 
+from splitbrain.experiments.compare.users import measures
 from splitbrain.experiments.compare.users.answered_latency import answered_ms
 from splitbrain.experiments.compare.users.final_outages import final_outage_ms, has_long_recovered
-from splitbrain.experiments.compare.users.measures import (
-    ANSWERED,
-    DOWNTIME,
-    FAILED,
-    FAILOVER,
-    FINAL_OUTAGE,
-    MEAN,
-    REFUSED,
-    STALE,
-    TAIL,
-    TAIL_REQUESTS,
-    Measure,
-)
+from splitbrain.experiments.compare.users.measures import Measure
 from splitbrain.experiments.compare.users.periods import Period
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import Group, Requests, merged
@@ -97,18 +87,22 @@ class RunValues:
 
     def value(self, cell: Cell) -> float | None:
         """A cell's value in the unit of its measure; None if the run has none. A wait may be infinite."""
-        if cell.measure is FAILOVER:
+        if cell.measure is measures.FAILOVER:
             return self._cluster_outage_ms(cell.period)
         table, groups, spans = self._table_of(cell.crowd), self.groups(cell.crowd), self.spans(cell.period)
         if not groups:
             return None
-        if cell.measure is DOWNTIME:
+        if cell.measure is measures.DOWNTIME:
             return sum(table.downtime_ms(groups, span) or 0 for span in spans)
-        if cell.measure is FINAL_OUTAGE:
+        if cell.measure is measures.FINAL_OUTAGE:
             return final_outage_ms(table, groups, spans[-1])
-        if cell.measure is MEAN:
-            return answered_ms(MEAN, self.requests(cell))
+        if cell.measure is measures.MEAN:
+            return self.answered_ms(cell)
         return _value_from_totals(cell.measure, self.totals(cell))
+
+    def answered_ms(self, cell: Cell, up_to_ms: float = inf) -> float | None:
+        """A cell's latency of only the requests that got an answer within `up_to_ms`; None without any."""
+        return answered_ms(cell.measure, self.requests(cell), up_to_ms=up_to_ms) if self.groups(cell.crowd) else None
 
     def is_lower_bound(self, cell: Cell) -> bool:
         """Whether a downtime could be longer, since its users were still down when the run ended."""
@@ -119,7 +113,9 @@ class RunValues:
         parts = []
         for group, span in product(self.groups(cell.crowd), self.spans(cell.period)):
             requests = self.table.requests[group].due_in(span)
-            if cell.measure is MEAN and span.end_ns < self.table.span.end_ns:  # not those that a fault found open
+            if (
+                cell.measure is measures.MEAN and span.end_ns < self.table.span.end_ns
+            ):  # not those that a fault found open
                 requests = requests.where(requests.ended_ns <= span.end_ns)
             parts.append(requests)
         return merged(parts)
@@ -147,15 +143,15 @@ class RunValues:
 
 
 def _value_from_totals(measure: Measure, totals: WindowCell) -> float | None:
-    if measure is ANSWERED:
+    if measure is measures.ANSWERED:
         return _share(totals.answered, totals.requests)
-    if measure is REFUSED:
+    if measure is measures.REFUSED:
         return _share(totals.refused, totals.requests)
-    if measure is FAILED:
+    if measure is measures.FAILED:
         return _share(totals.requests - totals.answered - totals.refused, totals.requests)
-    if measure is STALE:
+    if measure is measures.STALE:
         return _share(totals.stale_reads, totals.answered)
-    if measure is TAIL and totals.requests < TAIL_REQUESTS:
+    if measure is measures.TAIL and totals.requests < measures.TAIL_REQUESTS:
         return None
     # The throughput and the percentiles have the names of their fields.
     value: float | None = getattr(totals, measure.name)

@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from math import inf
 
 from splitbrain.experiments.compare.sides.pairing import Matched
-from splitbrain.experiments.compare.users.answered_latency import answered_ms
 from splitbrain.experiments.compare.users.cell_values import Cell, Crowd, RunValues, UserGroup
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
@@ -18,6 +17,7 @@ from splitbrain.experiments.compare.users.measures import (
     REFUSED,
     TAIL,
     TAIL_REQUESTS,
+    WAITS,
     Measure,
 )
 from splitbrain.experiments.compare.users.periods import period_without_faults, periods_of
@@ -41,13 +41,12 @@ class Cells:
         self, sides: Mapping[str, Sequence[StoredRun]], tables: Mapping[str, Table], without_lag: "Cells | None" = None
     ) -> None:
         self.sides = sides
-        self._without_lag = without_lag
+        self.runs = [run for runs in sides.values() for run in runs]
+        self.without_lag = without_lag
         tables_by_side = []
-        judged_runs: list[StoredRun] = []
         for runs in sides.values():
-            with_table = [run for run in runs if run.origin.run in tables]
-            tables_by_side.append([tables[run.origin.run] for run in with_table])
-            judged_runs += with_table
+            tables_by_side.append([tables[run.origin.run] for run in runs if run.origin.run in tables])
+        judged_runs = [run for run in self.runs if run.origin.run in tables]
         self._by_run_id = {
             run.origin.run: RunValues(run, tables[run.origin.run], index) for index, run in enumerate(judged_runs)
         }
@@ -105,13 +104,7 @@ class Cells:
         self, cell: Cell, runs: Sequence[StoredRun], *, up_to_ms: float = inf
     ) -> list[float | None]:
         """Each run's latency of only the requests that got an answer, and within `up_to_ms`."""
-        latencies_ms: list[float | None] = []
-        for run in self._in_period(cell, runs):
-            if run and run.groups(cell.crowd):
-                latencies_ms.append(answered_ms(cell.measure, run.requests(cell), up_to_ms=up_to_ms))
-            else:
-                latencies_ms.append(None)
-        return latencies_ms
+        return [run.answered_ms(cell, up_to_ms) if run else None for run in self._in_period(cell, runs)]
 
     def requests(self, cell: Cell, runs: Sequence[StoredRun]) -> Requests:
         """The requests that were due in a cell, in all these runs together. Some run must have a value."""
@@ -126,9 +119,9 @@ class Cells:
 
     def with_lag_bound(self, spread: OverSeeds | None, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
         """Some values of a cell, marked as only a bound if they are latencies that the machine's lag leaves open."""
-        if spread is None or self._without_lag is None or cell.measure not in (*LATENCIES, MEAN):
+        if spread is None or self.without_lag is None or cell.measure not in WAITS:
             return spread
-        best = self._without_lag.spread(cell, runs)
+        best = self.without_lag.spread(cell, runs)
         if best is None or best.median >= spread.median or spread.median == inf:
             return spread
         return spread._replace(lag_bound=LagRange(cell.measure.metric, spread.median, best.median).bound)

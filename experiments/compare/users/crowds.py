@@ -11,7 +11,7 @@ from math import inf
 
 from splitbrain.experiments.compare.users.cell_values import Crowd, UserGroup
 from splitbrain.experiments.compare.users.measures import BY_FUNCTION, Measure
-from splitbrain.experiments.compare.users.user_changes import ChangeKind, UserRow
+from splitbrain.experiments.compare.users.user_changes import UserRow
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.harms.cells.user_names import requests_text
 
@@ -22,7 +22,7 @@ REGION_TOLERANCES = (1.0, 2.0, 4.0)
 # a row only if they are less than so many levels apart.
 FUNCTION_TOLERANCE = 0.5
 # In all other measures they tend to fail together, so they may be this many times as far apart as regions.
-FUNCTION_TOLERANCE_FACTOR = 2
+FUNCTION_FACTOR = 2
 
 
 def alike_crowds(groups: Sequence[UserGroup], measure: Measure, row_of: Callable[[Crowd], UserRow]) -> list[Crowd]:
@@ -37,18 +37,12 @@ def alike_crowds(groups: Sequence[UserGroup], measure: Measure, row_of: Callable
 
     single_groups: list[Crowd] = [(users,) for users in groups]
     for region_tolerance in REGION_TOLERANCES:
-        function_tolerance = _function_tolerance(measure, region_tolerance)
+        function_tolerance = FUNCTION_TOLERANCE if measure in BY_FUNCTION else FUNCTION_FACTOR * region_tolerance
         in_regions = _joined(single_groups, key=_origin, distance=distance, tolerance=function_tolerance)
         crowds = _joined(in_regions, key=_activities, distance=distance, tolerance=region_tolerance)
         if len(crowds) <= MOST_ROWS:
             break
     return crowds
-
-
-def _function_tolerance(measure: Measure, region_tolerance: float) -> float:
-    if measure in BY_FUNCTION:
-        return FUNCTION_TOLERANCE
-    return FUNCTION_TOLERANCE_FACTOR * region_tolerance
 
 
 def _joined(
@@ -81,8 +75,9 @@ def _activities(crowd: Crowd) -> set[tuple[str | None, str | None]]:
     return {users.activity for users in crowd}
 
 
-def _change_on_each_side(row: UserRow) -> list[ChangeKind | None]:
-    return [change.kind if change else None for change in row.changes]
+def _change_on_each_side(row: UserRow) -> list[tuple[str, bool] | None]:
+    """A key that is equal for rows whose changes differ at most in their size."""
+    return [(change.word, change.is_confirmed) if change else None for change in row.changes]
 
 
 def _distance(measure: Measure, first: UserRow, second: UserRow) -> float:

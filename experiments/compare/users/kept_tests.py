@@ -1,7 +1,6 @@
 """The tests of a comparison as the store's cache keeps them: figures and words, without a run's id or path."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeAlias
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -17,14 +16,9 @@ from splitbrain.experiments.compare.comparison import (
 )
 from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched
-from splitbrain.experiments.compare.users.measures import MEASURES
-from splitbrain.experiments.compare.users.user_changes import Section, Undecided, UserRow
+from splitbrain.experiments.compare.users.user_changes import Section, Undecided
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.derived import remembered_of_runs
-
-# The fields of a `Section` in their order, with the name of its measure in place of the measure.
-_Section: TypeAlias = tuple[str, str, str, float, bool, bool, tuple[UserRow, ...], str]
-_MEASURES = {measure.name: measure for measure in MEASURES}
 
 
 class PartTests(msgspec.Struct, frozen=True, kw_only=True):
@@ -41,8 +35,8 @@ class PartTests(msgspec.Struct, frozen=True, kw_only=True):
     named: tuple[str, ...]
     due_to_lag: tuple[UnknownChange, ...]
     undecided: dict[str, Undecided]
-    users: tuple[_Section, ...]
-    failovers: tuple[_Section, ...]
+    users: tuple[Section, ...]
+    failovers: tuple[Section, ...]
 
 
 class Tests(msgspec.Struct, frozen=True):
@@ -55,19 +49,14 @@ class Tests(msgspec.Struct, frozen=True):
 
 
 def tests_in(part: Comparison) -> PartTests:
-    """The results of a part's tests, to be stored. A measure holds a function, so its name stands in for it."""
-    fields = {name: getattr(part, name) for name in PartTests.__struct_fields__}
-    for name in ("users", "failovers"):
-        fields[name] = tuple((section.measure.name, *section[1:]) for section in fields[name])
-    return PartTests(**fields)
+    """The results of a part's tests, to be stored."""
+    return PartTests(**{name: getattr(part, name) for name in PartTests.__struct_fields__})
 
 
 def with_tests(part: Comparison, tests: PartTests) -> Comparison:
     """A part with stored results put back in; the reverse of `tests_in`."""
     fields = asdict(tests)
     fields["anomalies"] = tuple(map(AnomalyRow._make, tests.anomalies))
-    for name in ("users", "failovers"):
-        fields[name] = tuple(Section(_MEASURES[measure], *others) for measure, *others in fields[name])
     return replace(part, **fields)
 
 

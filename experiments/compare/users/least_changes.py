@@ -8,14 +8,13 @@ from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
     FAILOVER,
-    LATENCIES,
     LEAST_REQUESTS,
-    MEAN,
     NOTABLE,
     OUTCOMES,
     SERVED,
     STALE,
     TAIL,
+    WAITS,
 )
 from splitbrain.experiments.compare.users.samples import Sample
 
@@ -47,7 +46,7 @@ def matters(sample: Sample, cells: Cells, matched: Matched) -> bool:
         return True
     if measure in (SERVED, *OUTCOMES, STALE):
         return _shares_differ(low, high, fewer_requests)
-    if measure in (*LATENCIES, MEAN):
+    if measure in WAITS:
         return _has_enough_requests(sample, fewer_requests)
     # This is the throughput, where few requests on one side are the very change.
     return _has_enough_requests(sample, more_requests)

@@ -2,7 +2,7 @@
 
 *Lag* is the delay that a busy machine adds to a run in real time. A run's *best* value is what it could have been
 without that. A change that lag explains becomes *unknown*: it is neither a gain nor a loss. One rule, `is_due_to_lag`,
-decides that for the cells of users (`CellLag`) and for metrics (`without_lag_changes`).
+decides that for the cells of users (`unexplained_changes`) and for metrics (`without_lag_changes`).
 
 Checks and anomalies always count. So do stale reads on one side alone, which have their own allowance for lag in
 `one_sided.py`.
@@ -26,11 +26,10 @@ from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
     FAILOVER,
     LARGE,
-    LATENCIES,
-    MEAN,
     MEDIAN,
     STALE,
     THROUGHPUT,
+    WAITS,
     Measure,
 )
 from splitbrain.experiments.compare.users.user_changes import CellChange
@@ -115,41 +114,38 @@ def _keeps_ratio(worse: float, better: float, *, best_worse: float, best_better:
     return keeps_difference and best_worse >= best_better * least_ratio
 
 
-class CellLag:
-    """The cells of users as they were, and the `best` that they could have been without lag."""
+def unexplained_changes(changes: Mapping[Cell, CellChange], cells: Cells, matched: Matched) -> dict[Cell, CellChange]:
+    """A side's changes without the confirmed ones that are due to lag. The others fail no gate anyway."""
+    return {
+        cell: change
+        for cell, change in changes.items()
+        if not (change.is_confirmed and _is_cell_due_to_lag(cell, change.word, cells, matched))
+    }
 
-    def __init__(self, cells: Cells, best: Cells) -> None:
-        self._cells, self._best = cells, best
 
-    def unexplained(self, changes: Mapping[Cell, CellChange], matched: Matched) -> dict[Cell, CellChange]:
-        """A side's changes without the confirmed ones that are due to lag. The others fail no gate anyway."""
-        return {
-            cell: change
-            for cell, change in changes.items()
-            if not (change.is_confirmed and self._is_explained(cell, change, matched))
-        }
+def _is_cell_due_to_lag(cell: Cell, word: str, cells: Cells, matched: Matched) -> bool:
+    best_cells = cells.without_lag
+    (sides,) = _worse_and_better(word, matched)
+    if best_cells is None or not _has_lag(sides.worse):
+        return False
+    if cell.measure is STALE and not any(cells.values(cell, sides.better)):
+        return False
 
-    def _is_explained(self, cell: Cell, change: CellChange, matched: Matched) -> bool:
-        (sides,) = _worse_and_better(change.word, matched)
-        if not _has_lag(sides.worse):
-            return False
-        if cell.measure is STALE and not any(self._cells.values(cell, sides.better)):
-            return False
-        measured = sides.means(partial(self._cells.judged_values, cell, pair=matched))
-        best = sides.means(lambda runs: [self._best_value(cell, run, matched) for run in runs])
-        return is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag)
-
-    def _best_value(self, cell: Cell, run: StoredRun, matched: Matched) -> float | None:
+    def value_without_lag(run: StoredRun) -> float | None:
         """None if the run has no value, or if its lag has an unknown effect on it."""
-        (value,) = self._best.judged_values(cell, [run], matched)
-        if value is None or run.summary is None or cell.measure in (*LATENCIES, MEAN):
+        (value,) = best_cells.judged_values(cell, [run], matched)
+        if value is None or run.summary is None or cell.measure in WAITS:
             return value
         lag = lag_of(run.summary)
         if lag.hides_answers or (lag.is_large and cell.measure in (STALE, FAILOVER)):
             return None
         if cell.measure is THROUGHPUT:  # by Little's law, it grows by the factor by which the waits shrink
-            return value * _waited_ns(self._cells.requests(cell, [run])) / _waited_ns(self._best.requests(cell, [run]))
+            return value * _waited_ns(cells.requests(cell, [run])) / _waited_ns(best_cells.requests(cell, [run]))
         return value
+
+    measured = sides.means(partial(cells.judged_values, cell, pair=matched))
+    best = sides.means(lambda runs: [value_without_lag(run) for run in runs])
+    return is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag)
 
 
 def _waited_ns(requests: Requests) -> int:
@@ -164,7 +160,7 @@ def unknown_changes(
 
     Args:
         measured: all changes of the side's cells.
-        counted: those of them that are `CellLag.unexplained`.
+        counted: those of them that are `unexplained_changes`.
     """
     confirmed = {(cell.measure, change.word) for cell, change in counted.items() if change.is_confirmed}
     for cell, change in measured.items():

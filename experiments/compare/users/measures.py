@@ -56,8 +56,13 @@ TAIL = Measure("wait_p99_ms", "latency_p99_ms", "latency p99", lambda ms: log(ma
 MEAN = Measure("wait_mean_ms", "latency_mean_ms", "mean latency", TAIL.level, log(1.25, 3))
 
 MEASURES = (DOWNTIME, SERVED, ANSWERED, REFUSED, FAILED, FINAL_OUTAGE, FAILOVER, THROUGHPUT, MEDIAN, STALE, TAIL, MEAN)
+MEASURES_BY_NAME = {measure.name: measure for measure in MEASURES}
 OUTCOMES = (ANSWERED, REFUSED, FAILED)
 LATENCIES = (MEDIAN, TAIL)
+WAITS = (*LATENCIES, MEAN)
+# The measures of one subject, the most familiar first. They tend to move together.
+AVAILABILITY = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FINAL_OUTAGE, FAILOVER)
+SPEED = (MEDIAN, THROUGHPUT, TAIL, MEAN)
 # The measures that are judged for each function apart. A value of reads and writes together would move with their mix.
 BY_FUNCTION = (MEDIAN, STALE, TAIL, MEAN)
 # For some measures, a wider one that includes them.

@@ -1,6 +1,6 @@
 """Chooses the cells of the table of users that are tested, and takes their values on two sides, one for each seed."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Sequence
 from itertools import product
 from math import inf
 from statistics import fmean
@@ -33,6 +33,9 @@ class Sample(NamedTuple):
     values: Values  # in the unit of the cell's measure
     levels: Values  # the same on the scale that all measures share (`measures.py`)
     change: float  # of the mean, in levels; a loss is positive
+    is_of_all_users: bool = (
+        False  # whether it covers all time, and no sample of its measure that does has a wider crowd
+    )
 
     @property
     def measure(self) -> Measure:
@@ -63,6 +66,11 @@ def samples_of(cells: Cells, matched: Matched) -> dict[Cell, Sample]:
                 sample = _without_further_answers(sample, cells, matched, by_seed)
             if sample:
                 samples[cell] = sample
+
+    of_all_time = [cell for cell, sample in samples.items() if sample.covers_all_time]
+    for cell in of_all_time:
+        if not any(other.measure is cell.measure and set(cell.crowd) < set(other.crowd) for other in of_all_time):
+            samples[cell] = samples[cell]._replace(is_of_all_users=True)
     return samples
 
 
@@ -90,15 +98,6 @@ def _without_further_answers(sample: Sample, cells: Cells, matched: Matched, by_
         return None
     # Leaving answers out adds noise, so a change that mostly remains is tested as it was measured.
     return sample if 2 * abs(comparable.change) >= abs(sample.change) else comparable
-
-
-def of_all_users(samples: Mapping[Cell, Sample]) -> Iterator[Sample]:
-    """The samples of each measure's largest crowds, over all the time in which it is judged."""
-    of_all_time = [sample for sample in samples.values() if sample.covers_all_time]
-    for sample in of_all_time:
-        crowds = (other.cell.crowd for other in of_all_time if other.measure is sample.measure)
-        if not any(set(sample.cell.crowd) < set(crowd) for crowd in crowds):
-            yield sample
 
 
 def _periods(cells: Cells, measure: Measure) -> Sequence[Period]:

@@ -9,7 +9,7 @@ from itertools import product
 
 from splitbrain.experiments.compare.answer.minority import Minority, minority_of
 from splitbrain.experiments.compare.metrics.seeds import BySeed
-from splitbrain.experiments.compare.sides.pairing import Matched
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.users.cell_values import Cell, Crowd, UserGroup
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.crowds import alike_crowds, crowd_title
@@ -25,7 +25,7 @@ from splitbrain.experiments.compare.users.measures import (
 )
 from splitbrain.experiments.compare.users.periods import Period
 from splitbrain.experiments.compare.users.user_changes import CellChange, Section, UserRow
-from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.store import StoredRun
 
@@ -33,26 +33,29 @@ Changes = Mapping[str, Mapping[Cell, CellChange]]  # by the letter of the side
 
 
 def sections_of(cells: Cells, changes: Changes, matched: Mapping[str, Matched]) -> Iterator[Section]:
-    """The sections with a change, and those of the usual waits and of the share served in each fault."""
+    """The sections with a change, and those of the usual waits and of the share served in each fault.
+
+    The baseline and each side in `matched` get a column. It is empty if `cells` lacks that side.
+    """
     changed: set[tuple[Measure, Period]] = set()
     for side_changes in changes.values():
         changed.update((cell.measure, cell.period) for cell in side_changes)
     calm = next((period for period in cells.periods if "before" in period.stages), cells.whole_run)
-    plans = [run.plan for runs in cells.sides.values() for run in runs]
+    plans = [run.plan for run in cells.runs]
     for period, measure in product(cells.periods, MEASURES):
         is_main = (measure is MEDIAN and period is calm) or (measure is SERVED and "during" in period.stages)
         if not is_main and (measure, period) not in changed:
             continue
         if rows := _rows(cells, measure, period, changes=changes, matched=matched):
             yield Section(
-                measure=measure,
+                measure_name=measure.name,
+                title=f"{with_margin(measure.title, measure.metric, plans)} {period.title or 'in the whole run'}",
                 when=period.title,
                 phase=period.phase,
                 seconds=period.seconds,
                 is_joined=period.is_joined,
                 is_main=is_main,
                 rows=rows,
-                measure_title=with_margin(measure.title, measure.metric, plans),
             )
 
 
@@ -60,12 +63,13 @@ def _rows(
     cells: Cells, measure: Measure, period: Period, *, changes: Changes, matched: Mapping[str, Matched]
 ) -> tuple[UserRow, ...]:
     """The rows of one section. Titles and shares come last, since they depend on which groups were joined."""
+    columns = {letter: cells.sides.get(letter, ()) for letter in (BASELINE, *matched)}
 
     @cache
     def untitled_row(crowd: Crowd) -> UserRow:
         cell = Cell(measure, crowd, period)
-        spreads = tuple(cells.spread(cell, runs) for runs in cells.sides.values())
-        surest = tuple(_surest_change(cell, changes.get(letter, {})) for letter in cells.sides)
+        spreads = tuple(cells.spread(cell, runs) for runs in columns.values())
+        surest = tuple(_surest_change(cell, changes.get(letter, {})) for letter in columns)
         return UserRow(title="", share=0.0, spreads=spreads, changes=surest)
 
     groups = [users for users in cells.smallest_groups(measure) if any(untitled_row((users,)).spreads)]
@@ -76,8 +80,13 @@ def _rows(
     rows = []
     for crowd in alike_crowds(groups, measure, untitled_row):
         row = untitled_row(crowd)
-        if any(row.changes):
-            row = _with_quotes(row, cells, Cell(measure, crowd, period), matched=matched)
+        if any(row.changes):  # a sentence on a change needs more values
+            cell = Cell(measure, crowd, period)
+            minorities = []
+            for letter, change in zip(columns, row.changes, strict=True):
+                minorities.append(_minority(cells, cell, matched[letter]) if change else None)
+            quoted = tuple(_quoted_spread(cells, cell, runs) for runs in columns.values())
+            row = row._replace(quoted=quoted, minorities=tuple(minorities))
         rows.append(row._replace(title=crowd_title(crowd, groups), share=_share(crowd, cells)))
     return tuple(rows)
 
@@ -93,15 +102,8 @@ def _surest_change(cell: Cell, changes: Mapping[Cell, CellChange]) -> CellChange
     return max(found, key=lambda change: (change.certainty, abs(change.levels)), default=None)
 
 
-def _with_quotes(row: UserRow, cells: Cells, cell: Cell, *, matched: Mapping[str, Matched]) -> UserRow:
-    """A row with the values that a sentence on its changes needs."""
-    quoted = tuple(
-        cells.with_lag_bound(over_seeds(_quoted_values(cells, cell, runs)), cell, runs) for runs in cells.sides.values()
-    )
-    minorities = []
-    for letter, change in zip(cells.sides, row.changes, strict=True):
-        minorities.append(_minority(cells, cell, matched[letter]) if change else None)
-    return row._replace(quoted=quoted, minorities=tuple(minorities))
+def _quoted_spread(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
+    return cells.with_lag_bound(over_seeds(_quoted_values(cells, cell, runs)), cell, runs)
 
 
 def _quoted_values(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
@@ -121,9 +123,8 @@ def _minority(cells: Cells, cell: Cell, pair: Matched) -> Minority | None:
 
 def _share(crowd: Crowd, cells: Cells) -> float:
     """A crowd's share of its workload's requests, in the whole runs of all sides."""
-    runs = [run for side in cells.sides.values() for run in side]
     everyone = (UserGroup(None, crowd[0].workload, None),)
     # A cell needs a measure, but the count of its requests is the same for any.
-    of_crowd = cells.request_count(Cell(DOWNTIME, crowd, cells.whole_run), runs)
-    total = cells.request_count(Cell(DOWNTIME, everyone, cells.whole_run), runs)
+    of_crowd = cells.request_count(Cell(DOWNTIME, crowd, cells.whole_run), cells.runs)
+    total = cells.request_count(Cell(DOWNTIME, everyone, cells.whole_run), cells.runs)
     return of_crowd / max(1, total)

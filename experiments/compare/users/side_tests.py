@@ -6,22 +6,29 @@ joined windows are few, and are corrected apart from the others, so that many fa
 """
 
 from collections.abc import Iterator, Mapping
-from functools import partial
 from itertools import product
+from statistics import fmean
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.certainty import CellTests, TestedChange
-from splitbrain.experiments.compare.users.few_seeds import changes_in_few_seeds
-from splitbrain.experiments.compare.users.least_changes import matters
-from splitbrain.experiments.compare.users.measures import INCLUDED_IN, LARGE, MEASURES, MEDIAN, Measure
+from splitbrain.experiments.compare.users.measures import (
+    FINAL_OUTAGE,
+    INCLUDED_IN,
+    LARGE,
+    MEASURES,
+    MEDIAN,
+    NOTABLE,
+    Measure,
+)
 from splitbrain.experiments.compare.users.samples import Sample, samples_of
 from splitbrain.experiments.compare.users.undecided import undecided_measures
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Undecided
 
 THROUGHOUT_SHARE = 0.8  # a joined change holds throughout if this share of its windows follow it
+ENOUGH_SEEDS = 5  # chance moves so many the same way once in 32 times
 
 
 class SideChanges(NamedTuple):
@@ -48,13 +55,11 @@ def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: boo
                 if cell not in changes or changes[cell].certainty < change.certainty:
                     changes[cell] = change
     of_means = dict(changes)  # a gain in a few seeds must not contradict a loss in all
-    for cell, change in changes_in_few_seeds(samples):
+    for cell, change in _changes_in_few_seeds(samples):
         if cell not in changes or _weight(changes[cell]) < _weight(change):
             changes[cell] = change
     changes = {cell: change for cell, change in changes.items() if not _is_contradicted(cell, change, of_means)}
-    return SideChanges(
-        changes, undecided_measures(samples, changes, cells, matters=partial(matters, cells=cells, matched=matched))
-    )
+    return SideChanges(changes, undecided_measures(samples, changes, cells, matched))
 
 
 def _weight(change: CellChange) -> tuple[bool, Certainty]:
@@ -94,6 +99,26 @@ def _changes_of_groups(
         if holds_throughout or median_moved_later:
             for sample in moved:
                 yield sample.cell, CellChange(sample.change, tested.certainty, tested.chance, holds_throughout=True)
+
+
+def _changes_in_few_seeds(samples: Mapping[Cell, Sample]) -> Iterator[tuple[Cell, CellChange]]:
+    """The groups behind each measure of all users that some seeds changed by a large step, and none the other way.
+
+    A test of the mean would take that for noise. It is probable from ENOUGH_SEEDS on, however many seeds ran, and
+    possible with fewer.
+    """
+    for sample in samples.values():
+        if not sample.is_of_all_users or sample.measure is FINAL_OUTAGE:  # the latter's own test counts seeds
+            continue
+        moves = sample.moves(at_least=LARGE)
+        if not moves or min(moves) < 0 < max(moves):
+            continue
+        certainty = Certainty.PROBABLE if len(moves) >= ENOUGH_SEEDS else Certainty.POSSIBLE
+        for users in sample.cell.crowd:
+            cell = sample.cell._replace(crowd=(users,))
+            own_moves = samples[cell].moves(at_least=NOTABLE) if cell in samples else []
+            if same_way := [move for move in own_moves if move * moves[0] > 0]:
+                yield cell, CellChange(fmean(same_way), certainty, chance=0.5 ** len(moves), holds_throughout=False)
 
 
 def _is_contradicted(cell: Cell, change: CellChange, changes: Mapping[Cell, CellChange]) -> bool:

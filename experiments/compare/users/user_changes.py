@@ -4,7 +4,7 @@ from enum import IntEnum
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.answer.minority import Minority
-from splitbrain.experiments.compare.users.measures import Measure
+from splitbrain.experiments.compare.users.measures import MEASURES_BY_NAME, Measure
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.overview.cell import Mark
 
@@ -15,13 +15,6 @@ class Certainty(IntEnum):
     POSSIBLE = 1
     PROBABLE = 2
     SURE = 3
-
-
-class ChangeKind(NamedTuple):
-    """A change without its size. Changes of one kind are shown together."""
-
-    word: Literal["worse", "better"]
-    is_confirmed: bool
 
 
 class CellChange(NamedTuple):
@@ -48,10 +41,6 @@ class CellChange(NamedTuple):
             return "probably worse" if self.levels > 0 else "probably better"
         return self.word if self.certainty is Certainty.SURE else ""
 
-    @property
-    def kind(self) -> ChangeKind:
-        return ChangeKind(self.word, self.is_confirmed)
-
 
 class Undecided(NamedTuple):
     """The measures of users that the noise leaves open, by their titles."""
@@ -75,15 +64,15 @@ class UserRow(NamedTuple):
 class Section(NamedTuple):
     """One measure in one period, for all users."""
 
-    measure: Measure
-    when: str  # empty for the whole run
+    measure_name: str  # a `Measure` holds a function, which the store's cache can't keep
+    title: str  # `latency p50 during crash (2 to 6 s)`
+    when: str  # the title of its period; empty for the whole run
     phase: str  # the most similar label of metrics: `during=crash`
     seconds: float
     is_joined: bool  # whether it has several windows
     is_main: bool  # whether it is of interest without a change
     rows: tuple[UserRow, ...]
-    measure_title: str  # the measure's title; that of a downtime has a suffix such as `(late_margin 1s)`
 
     @property
-    def title(self) -> str:
-        return f"{self.measure_title} {self.when or 'in the whole run'}"
+    def measure(self) -> Measure:
+        return MEASURES_BY_NAME[self.measure_name]

@@ -1,7 +1,6 @@
 """Tests each side's table of users against the baseline's, and puts the result into a comparison."""
 
-from collections.abc import Mapping, Sequence
-from typing import TypeVar
+from collections.abc import Mapping
 
 from msgspec.structs import replace
 
@@ -12,7 +11,7 @@ from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.cut_tables import cut_to_equal_faults
 from splitbrain.experiments.compare.users.faults import has_unequal_times
 from splitbrain.experiments.compare.users.lateness import with_shared_limits
-from splitbrain.experiments.compare.users.machine_lag import CellLag, unknown_changes
+from splitbrain.experiments.compare.users.machine_lag import unexplained_changes, unknown_changes
 from splitbrain.experiments.compare.users.measures import FAILOVER
 from splitbrain.experiments.compare.users.sections import sections_of
 from splitbrain.experiments.compare.users.side_tests import changes_of_side
@@ -20,8 +19,6 @@ from splitbrain.experiments.compare.users.stored_tables import tables_without_la
 from splitbrain.experiments.compare.users.user_changes import Section, Undecided
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.store import StoredRun
-
-_Value = TypeVar("_Value")
 
 
 def with_users_tested(
@@ -56,15 +53,11 @@ def with_users_tested(
         changes = {}
         for letter, pair in batch.items():
             tested = pair.for_performance()
-            found = changes_of_side(cells, tested, pairs=pairs, is_table=is_table)
-            undecided[letter] = found.undecided
+            measured, undecided[letter] = changes_of_side(cells, tested, pairs=pairs, is_table=is_table)
+            changes[letter] = unexplained_changes(measured, cells, tested)
             if without_lag:
-                changes[letter] = CellLag(cells, without_lag).unexplained(found.changes, tested)
-                due_to_lag += unknown_changes(letter, tested, measured=found.changes, counted=changes[letter])
-            else:
-                changes[letter] = found.changes
-        for section in sections_of(cells, changes, batch):
-            sections.append(_widened_to_all_sides(section, list(cells.sides), list(sides)))
+                due_to_lag += unknown_changes(letter, tested, measured=measured, counted=changes[letter])
+        sections += sections_of(cells, changes, matched)
         rows += cell_rows(cells, changes, batch)
 
     return replace(
@@ -90,22 +83,3 @@ def _batches(matched: Mapping[str, Matched]) -> list[dict[str, Matched]]:
         times_ns = frozenset((run.plan.warm_up_ns, run.plan.duration_ns) for run in pair.b)
         batches.setdefault(times_ns, {})[letter] = pair
     return list(batches.values())
-
-
-def _widened_to_all_sides(section: Section, tested: Sequence[str], letters: Sequence[str]) -> Section:
-    """A section of the `tested` sides, with an empty column for each other side."""
-
-    def widened(values: Sequence[_Value]) -> tuple[_Value | None, ...]:
-        by_side = dict(zip(tested, values, strict=False))
-        return tuple(by_side.get(letter) for letter in letters) if values else ()
-
-    rows = (
-        row._replace(
-            spreads=widened(row.spreads),
-            changes=widened(row.changes),
-            quoted=widened(row.quoted),
-            minorities=widened(row.minorities),
-        )
-        for row in section.rows
-    )
-    return section._replace(rows=tuple(rows))

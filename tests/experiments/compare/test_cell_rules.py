@@ -16,7 +16,7 @@ from splitbrain.experiments.compare.users.certainty import CellTests
 from splitbrain.experiments.compare.users.crowds import alike_crowds, crowd_title
 from splitbrain.experiments.compare.users.lateness import with_shared_limits
 from splitbrain.experiments.compare.users.least_changes import matters
-from splitbrain.experiments.compare.users.machine_lag import CellLag, _waited_ns, unknown_changes
+from splitbrain.experiments.compare.users.machine_lag import _waited_ns, unexplained_changes, unknown_changes
 from splitbrain.experiments.compare.users.measures import (
     ANSWERED,
     DOWNTIME,
@@ -46,7 +46,7 @@ WINDOW = Period("during crash", ("during",), [(Span(0, 10 * S),)])
 def sample(measure, a, b, period=WHOLE, *, paired=True):
     levels = Values(list(map(measure.level, a)), list(map(measure.level, b)), paired)
     change = sum(levels.b) / len(b) - sum(levels.a) / len(a)
-    return Sample(Cell(measure, (USERS,), period), Values(a, b, paired), levels, change)
+    return Sample(Cell(measure, (USERS,), period), Values(a, b, paired), levels, change, period is WHOLE)
 
 
 def sides(seeds, *, paired=True, **more):
@@ -133,7 +133,8 @@ def test_the_certainty_of_a_change(change, options, certainty):
 )
 def test_what_stays_open_without_a_change(measure, side, is_open, may_be_worse, looks_worse):
     change = sample(measure, [100] * 3, side)
-    found = undecided_measures({change.cell: change}, {}, counting(sides(1), 0, 0), matters=lambda _: True)
+    matched = sides(1)
+    found = undecided_measures({change.cell: change}, {}, counting(matched, 3_000, 3_000), matched)
     assert tuple(map(bool, found)) == (is_open, may_be_worse, looks_worse)
 
 
@@ -150,8 +151,9 @@ def test_a_gain_is_dropped_if_the_measure_that_includes_it_has_a_loss(
     assert _is_contradicted(cell, changes[cell], changes) is expected
 
 
-def cells_of(matched, a, b):
-    return Cells({"a": matched.a, "b": matched.b}, {matched.a[0].origin.run: a, matched.b[0].origin.run: b})
+def cells_of(matched, a, b, without_lag=None):
+    tables = {matched.a[0].origin.run: a, matched.b[0].origin.run: b}
+    return Cells({"a": matched.a, "b": matched.b}, tables, without_lag)
 
 
 def waiting(wait_ms):
@@ -187,9 +189,9 @@ def test_an_answer_is_late_a_second_after_the_usual_one_of_the_fastest_side(wait
 )
 def test_a_confirmed_change_that_goes_with_the_lag_is_unknown(has_lag, best_ms, certainty, counts):
     matched = sides(1, impact=Impact(lag_factors={"latency_p50_ms": 2} if has_lag else {}, lag_margin_ms=0))
-    cells, best = (cells_of(matched, waiting(5), waiting(wait_ms)) for wait_ms in (50, best_ms))
+    cells = cells_of(matched, waiting(5), waiting(50), without_lag=cells_of(matched, waiting(5), waiting(best_ms)))
     measured = {Cell(MEDIAN, (USERS,), cells.whole_run): CellChange(5, certainty, 0, True)}
-    counted = CellLag(cells, best).unexplained(measured, matched)
+    counted = unexplained_changes(measured, cells, matched)
     assert counted == (measured if counts else {})
     unknown = list(unknown_changes("b", matched, measured=measured, counted=counted))
     assert unknown == ([] if counts else [("b", "worse", "latency p50", True)])

@@ -95,7 +95,7 @@ def test_the_details_have_each_sides_users_and_the_first_differences(form, shown
     change = CellChange(2, Certainty.PROBABLE, 0, True)
     spreads = (over_seeds([3]), over_seeds([7]))
     row = UserRow("reads", 1, spreads, (None, change), quoted=spreads, minorities=(None, None))
-    users = Section(MEDIAN, "during kill", "", 1, False, True, (row,), "latency p50")
+    users = Section(MEDIAN.name, "latency p50 during kill", "during kill", "", 1, False, True, (row,))
     differs = tuple(
         Difference(path=f"key{index}", kind="parameter", values={"a": "old", "b": "new"}) for index in range(23)
     )

@@ -17,7 +17,7 @@ from splitbrain.experiments.results.store.description import PLAN, SUMMARY
 
 def section(measure):
     row = UserRow("reads", 0.5, (None, None), (None, CellChange(2, Certainty.PROBABLE, 0.1, True)))
-    return Section(measure, "during crash", "during=crash", 5, False, True, (row,), measure.title)
+    return Section(measure.name, measure.title, "during crash", "during=crash", 5, False, True, (row,))
 
 
 def test_the_results_of_a_part_are_the_same_after_they_were_encoded():

@@ -133,7 +133,8 @@ def section(measure, a, b, certainty=SURE, *, when="", seconds=10, share=1):
     change = CellChange(measure.level(b) - measure.level(a), certainty, 0, True)
     spreads = (over_seeds([a]), over_seeds([b]))
     row = UserRow("all users", share, spreads, (None, change), spreads, (None, None))
-    return Section(measure, when, f"during={when}" if when else "", seconds, not when, False, (row,), measure.title)
+    phase = f"during={when}" if when else ""
+    return Section(measure.name, measure.title, when, phase, seconds, not when, False, (row,))
 
 
 def with_users(*sections, **more):
