@@ -19,7 +19,7 @@ COLUMNS = {
     "slowest-delivery": "The longest time that a delivery took to reach its receiver.",
     "lowest-throughput": "The answers that a closed loop got in its worst second.",
     "low-for": "For how long the rate of a closed loop was lower than usual.",
-    "slow-for": "For how long most answers were slow, with the median of those.",
+    "slow-for": "For how long at least a tenth of the answers were slow, with their share and their median.",
     "stale-for": "For how long more reads were stale than usual.",
     "after-the-heal": "The values of the time after a scenario's faults have ended, if they are not yet as usual.",
     "mean-rate": "The throughput of a closed loop over the whole period, or while a scenario's faults last.",
