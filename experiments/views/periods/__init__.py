@@ -12,7 +12,7 @@ rows.py        a row for each period
 headings.py    the time of a period, and the faults in force
 cells.py       all that a cell says of its users, also under a scenario
 phrases.py     what they got
-details.py     causes, the worst run and lag (commands.py: an operator's commands; servers.py: real servers)
+details.py     causes, the worst run, exits of real servers and lag (commands.py: an operator's commands)
 at_the_end.py  the checks and losses (final_state.py: what else the last reads found)
 steps.py       the rows of the JSON's blocks, one for each step
 lines.py       the layout for a terminal

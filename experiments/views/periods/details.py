@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.results.harms.cells import cause_words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.statements import lacks_leader
@@ -16,7 +17,6 @@ from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects
 from splitbrain.experiments.text.amounts import time_text
-from splitbrain.experiments.views.periods import servers
 from splitbrain.experiments.views.periods.commands import statements_on_commands
 
 NOT_READY = "at the start, not ready when warm_up ended"
@@ -97,7 +97,30 @@ def of_servers(cell: Cell) -> list[Statement]:
         rows = [number for number, row in enumerate(impact.rows, 1) if period.has_moment(round(row.begin_ms * 1e6))]
         run_cells.append(RunCell(Run(period.run.plan, period.run.summary), harms=(), exits=exits, rows=tuple(rows)))
     design_cell = DesignCell(tuple(run_cells))
-    return [*servers.exits(design_cell), *servers.first_start_losses(design_cell)]
+    return [*exits_in(design_cell), *first_start_losses(design_cell)]
+
+
+def exits_in(cell: DesignCell) -> list[Statement]:
+    """The real servers that ended by themselves."""
+    run_cells = [run_cell for run_cell in cell.run_cells if run_cell.exits]
+    if not run_cells:
+        return []
+    count = median_count(sum(ended.count for ended in run_cell.exits) for run_cell in run_cells)
+    text = cause_words.exits_text(cell.exits, count) + cell.in_runs(len(run_cells))
+    return [Statement(text, "exit", note=cause_words.exits_note(cell.exits))]
+
+
+def first_start_losses(cell: DesignCell) -> list[Statement]:
+    """The files from a server's first start that a loss of power dropped, in the first run that has any.
+
+    Its aspect is that of an exit, since both happen to servers and may harm no user.
+    """
+    losses_by_run = [run_cell.first_start_losses for run_cell in cell.run_cells if run_cell.first_start_losses]
+    if not losses_by_run:
+        return []
+    losses = losses_by_run[0]
+    text = f"{cause_words.first_start_text(losses)}{cell.in_runs(len(losses_by_run))} (no sync_at_start)"
+    return [Statement(text, "exit", note=cause_words.first_start_note(losses))]
 
 
 def late_runs(cell: Cell) -> int:

@@ -52,7 +52,7 @@ class Phrases:
     def of_answers(self) -> Iterator[Statement]:
         """The throughputs and latencies, and the slow and stale answers."""
         for rate in self._cell.rates:
-            worst = "" if rate.worst_ops_s is None else amount_text(rate.worst_ops_s or 0, "ops/s")
+            worst = "" if rate.worst_ops_s is None else amount_text(rate.worst_ops_s, "ops/s")
             yield Statement(self._rate(rate) + self._of_seeds(rate.runs, worst), "throughput", has_column=True)
         for latency in self._cell.latencies:
             worst = self._wait(latency.worst_p50_ms) if latency.worst_p50_ms else ""

@@ -9,12 +9,7 @@ The number in brackets is that of all failed and refused requests.
 
 from collections.abc import Collection, Iterator
 
-from splitbrain.experiments.results.harms.cells.words import (
-    FEW,
-    in_runs,
-    short_whom,
-    spaced,
-)
+from splitbrain.experiments.results.harms.cells.words import FEW, in_runs, short_whom, spaced
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import users_in
 from splitbrain.experiments.results.periods.shares import Share
@@ -82,7 +77,7 @@ def _main_captions(cell: Cell, everyone: Collection[UserGroup]) -> Iterator[Capt
     for rate in cell.rates:
         users = frozenset(group for group in everyone if group.workload == rate.workload)
         length = f"for {time_text(rate.length_ms)}" if rate.length_ms else ""
-        text = spaced(short_whom(users, everyone), amount_text(rate.ops_s or 0, "ops/s"), length)
+        text = spaced(short_whom(users, everyone), amount_text(rate.ops_s, "ops/s"), length)
         yield Caption(text, "throughput", users, (rate.ops_s, rate.length_ms or 0), rate.runs, rate.lasts_to_end)
 
 

@@ -9,7 +9,7 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Exit
 from splitbrain.experiments.views.blocks.usual import usual_groups
 from splitbrain.experiments.views.periods.at_the_end import checks_row
-from splitbrain.experiments.views.periods.servers import exits
+from splitbrain.experiments.views.periods.details import exits_in
 
 # The first, last, smallest and largest differ, and no seed has the median of 5. No two seeds rank alike in both.
 SIZES = (3, 9, 4, 1, 6, 8)
@@ -55,7 +55,7 @@ def test_a_median_is_a_lower_bound_if_it_rests_on_one(bound, expected):
 
 def test_exits():
     runs = [run(exits=(Exit(server="n1", status=1, count=size, at_ms=1, fault="kill"),)) for size in SIZES]
-    assert [statement.text for statement in exits(whole(runs))] == ["n1 exits 5 times"]
+    assert [statement.text for statement in exits_in(whole(runs))] == ["n1 exits 5 times"]
 
 
 def test_the_usual_latency_and_throughput():

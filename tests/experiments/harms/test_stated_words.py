@@ -10,7 +10,7 @@ from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.cells.statements import passed_checks
 from splitbrain.experiments.results.harms.cells.worst_run import worst_losses
 from splitbrain.experiments.results.store.harms import Cause, Exit, FirstStartLoss, InjectedStep, StepRow
-from splitbrain.experiments.views.periods.servers import first_start_losses
+from splitbrain.experiments.views.periods.details import first_start_losses
 
 
 @pytest.mark.parametrize(
