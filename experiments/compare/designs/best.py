@@ -13,11 +13,11 @@ A `Value` with a median of 5 s, the note `in eu` and a much worse seed has:
     whole_text  `5 s (in eu; worst 9 s)`
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.designs.fewer_answers import answering_fewer
-from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.rows import DesignRow, indexes_by_point
 from splitbrain.experiments.compare.designs.values import SLOW, DesignColumn, Value
 from splitbrain.experiments.measure.metric_name import MetricName
 
@@ -34,12 +34,9 @@ def with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
     """The column with `is_best` set in its best values. Only rows of the same variant or matrix point compete."""
     if not column.better:
         return column
-    rivals_by_point: dict[str, dict[int, Value]] = {}
-    for index, (row, value) in enumerate(zip(rows, column.values, strict=True)):
-        if value.number is not None:
-            rivals_by_point.setdefault(row.point, {})[index] = value
     values = list(column.values)
-    for rivals in rivals_by_point.values():
+    for indexes in indexes_by_point(rows):
+        rivals = {index: values[index] for index in indexes if values[index].number is not None}
         for index in _winners(rivals, column, rows):
             values[index] = values[index]._replace(is_best=True)
     return column._replace(values=tuple(values))
@@ -52,10 +49,15 @@ def favours_fewer_answers(column: DesignColumn) -> bool:
 
 def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[DesignRow]) -> list[int]:
     """The indexes of the rows to highlight. `rivals` has the values that compete, by the index of their row."""
-    tied = _tied_for_best(rivals, column)
-    if not tied:
+    all_read_the_same = len({_text_that_competes(value) for value in rivals.values()}) == 1
+    # A lower bound can't win, since the true value may be any larger.
+    exact = {index: value for index, value in rivals.items() if not value.is_bound}
+    if all_read_the_same or not exact:
         return []
-    best = _best_of(tied.values(), column)
+    best_of = max if column.better == "higher" else min
+    best = best_of(exact.values(), key=_rank)
+    tied = {index: value for index, value in exact.items() if _reads_the_same(value, best)}
+
     lag_may_decide = any(_may_be_best_without_lag(value, best, column) for value in rivals.values())
     # The median is 0, but some run has a loss, which a highlighted 0 would deny.
     zero_hides_loss = any(value.number == 0 and value.is_bad for value in tied.values())
@@ -69,21 +71,6 @@ def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[D
         if rest_only_rounds_to_best:
             return []
     return [index for index in tied if _may_win(rows[index], column)]
-
-
-def _tied_for_best(rivals: Mapping[int, Value], column: DesignColumn) -> dict[int, Value]:
-    """The best value and those that read the same, by the index of their row. Empty if no value stands out."""
-    all_read_the_same = len({_text_that_competes(value) for value in rivals.values()}) == 1
-    # A lower bound can't win, since the true value may be any larger.
-    exact = {index: value for index, value in rivals.items() if not value.is_bound}
-    if all_read_the_same or not exact:
-        return {}
-    best = _best_of(exact.values(), column)
-    return {index: value for index, value in exact.items() if _reads_the_same(value, best)}
-
-
-def _best_of(values: Iterable[Value], column: DesignColumn) -> Value:
-    return max(values, key=_rank) if column.better == "higher" else min(values, key=_rank)
 
 
 def _may_be_best_without_lag(value: Value, best: Value, column: DesignColumn) -> bool:

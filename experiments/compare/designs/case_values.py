@@ -1,7 +1,6 @@
 """Reads one value of the table of designs from a case: the runs of one design under one failure, one for each seed.
 
-Outages, slowness and losses are read from the harms, seed by seed. A value is the median over all seeds. A *phrase*
-is a `TopicHarms`: one kind of loss over the seeds.
+Outages, slowness and losses are read from the harms, seed by seed. A value is the median over all seeds.
 """
 
 from collections.abc import Mapping, Sequence
@@ -59,7 +58,7 @@ def metric_value(name: str, case: Case) -> Value:
 
     It is written as a bound if the machine's lag leaves it open, or if it counts lost writes and may miss some.
     """
-    summaries = [summary for _, summary in case.runs if name in summary.metrics]
+    summaries = [summary for summary in case.summaries if name in summary.metrics]
     seed_values = [SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)) for run in summaries]
     value = _median_value(seed_values, _format_of(name))
 
@@ -67,7 +66,7 @@ def metric_value(name: str, case: Case) -> Value:
     if lag and lag.bound:
         text = bounded(metric_text(name, lag.measured), is_bound=value.is_bound, lag_bound=lag.bound)
         value = value._replace(text=text, without_lag=lag.best)
-    if name == LOST and not all(counts_all_losses(seed_value.summary.metrics) for seed_value in seed_values):
+    if name == LOST and not all(counts_all_losses(summary.metrics) for summary in summaries):
         text = f"at least {value.text}" if value.number else NONE_FOUND
         value = value._replace(text=text, is_bound=True)
     return _of_some_runs(value, len(seed_values), case)
@@ -75,14 +74,14 @@ def metric_value(name: str, case: Case) -> Value:
 
 def refused_value(case: Case) -> Value:
     """The share of requests that a service refused."""
-    seed_values = [SeedValue(summary, refused_share(summary)) for _, summary in case.runs]
+    seed_values = [SeedValue(summary, refused_share(summary)) for summary in case.summaries]
     return _median_value(seed_values, _format_of(ANSWERED))
 
 
 def time_served_value(shares_by_run: Mapping[str, float | None], case: Case) -> Value:
     """The share of time in which a closed loop was served. `shares_by_run` has it by the id of each run."""
     seed_values = []
-    for _, summary in case.runs:
+    for summary in case.summaries:
         if (share := shares_by_run[summary.run]) is not None:
             seed_values.append(SeedValue(summary, share))
     return _of_some_runs(_median_value(seed_values, _format_of(ANSWERED)), len(seed_values), case)
@@ -91,7 +90,7 @@ def time_served_value(shares_by_run: Mapping[str, float | None], case: Case) -> 
 def failed_value(case: Case) -> Value:
     """The number of requests without an answer, sent or not. Unlike the cells, it includes the usual failures."""
     seed_values = []
-    for _, summary in case.runs:
+    for summary in case.summaries:
         metrics = summary.metrics
         if ANSWERED in metrics:
             requests = metrics.get("operations", 0) + metrics.get("unsent", 0)
@@ -184,13 +183,13 @@ def _whom(outages: Sequence[TimeWithoutAnswers], everyone: Sequence[UserGroup]) 
     return words.or_elsewhere(words.whom(users, everyone), others, everyone).as_receivers
 
 
-def losses_in(case: Case) -> dict[ItemHarm, list[TopicHarms]]:
-    """For each kind of loss or doubling, the phrases that state it at the end of a case. Proven ones come first."""
-    phrases_by_loss: dict[ItemHarm, list[TopicHarms]] = {}
-    for phrase in case.at_the_end.topics:
-        if loss := item_harm_of(phrase.harm):
-            phrases_by_loss.setdefault(loss, []).append(phrase)
-    return phrases_by_loss
+def losses_in(case: Case) -> dict[ItemHarm, TopicHarms]:
+    """For each kind of loss or doubling, its harms over the seeds: the proven ones, or else those that may be."""
+    losses: dict[ItemHarm, TopicHarms] = {}
+    for topic_harms in case.at_the_end.topics:  # the proven ones come first
+        if loss := item_harm_of(topic_harms.harm):
+            losses.setdefault(loss, topic_harms)
+    return losses
 
 
 def loss_value(loss: ItemHarm, case: Case) -> Value:
@@ -198,19 +197,18 @@ def loss_value(loss: ItemHarm, case: Case) -> Value:
     counts = (_loss_of_seed(loss, run_cell) for run_cell in case.at_the_end.run_cells)
     seed_values = [count for count in counts if count is not None]
     value = _median_value(seed_values, _count_text)
-    phrases = losses_in(case).get(loss)
-    if not phrases:
+    lost = losses_in(case).get(loss)
+    if lost is None:
         return value if len(seed_values) == len(case.runs) else Value("not checked")
-    phrase = phrases[0]
-    if phrase.harm.is_unknown:
-        return _of_some_runs(Value(f"{phrase.total:,} may be" if phrase.total else UNKNOWN), phrase.runs, case)
+    if lost.harm.is_unknown:
+        return _of_some_runs(Value(f"{lost.total:,} may be" if lost.total else UNKNOWN), lost.runs, case)
     # The median over all seeds may be 0, so the value also has the median of only the runs that have the loss.
-    as_in_cell = _count_text(phrase.total, is_bound=phrase.harm.is_lower_bound)
-    where_lost = median(in_run.total for in_run in phrase.by_run)
-    value = value._replace(is_bad=True, where_lost=where_lost, text_where_lost=as_in_cell)
-    value = _of_some_runs(value, phrase.runs, case)
-    if len(phrase.by_run) < len(seed_values):
-        return value._replace(note=f"{as_in_cell} in {value.note}")
+    where_lost = median(in_run.total for in_run in lost.by_run)
+    text_where_lost = _count_text(lost.total, is_bound=lost.harm.is_lower_bound)
+    value = value._replace(is_bad=True, where_lost=where_lost, text_where_lost=text_where_lost)
+    value = _of_some_runs(value, lost.runs, case)
+    if lost.runs < len(seed_values):
+        return value._replace(note=f"{text_where_lost} in {value.note}")
     return value
 
 
@@ -218,9 +216,8 @@ def _loss_of_seed(loss: ItemHarm, run_cell: RunCell) -> SeedValue | None:
     """One run's count of a kind of loss or doubling; None if the run can't tell, or did not look."""
     harms = [harm for harm in run_cell.harms if item_harm_of(harm) == loss]
     if proven := [harm for harm in harms if not harm.is_unknown]:
-        return SeedValue(
-            run_cell.summary, sum(harm.count for harm in proven), any(harm.is_lower_bound for harm in proven)
-        )
+        is_bound = any(harm.is_lower_bound for harm in proven)
+        return SeedValue(run_cell.summary, sum(harm.count for harm in proven), is_bound)
     is_checked = loss.kind == "doubled" or checks_losses([run_cell.run])
     if harms or not is_checked or not is_counted(loss, run_cell.run):
         return None
@@ -229,21 +226,18 @@ def _loss_of_seed(loss: ItemHarm, run_cell: RunCell) -> SeedValue | None:
 
 def check_value(name: str, case: Case) -> Value:
     """The worst result of a check in any run."""
-    results = [results_by_check(summary).get(name) for _, summary in case.runs]
+    results = [results_by_check(summary).get(name) for summary in case.summaries]
     return _worst_result_value(results, case)
 
 
 def expectation_value(text: str, case: Case) -> Value:
     """The worst result of an expectation in any run."""
-    results = [_result_of_expectation(text, summary) for _, summary in case.runs]
+    results = [_result_of_expectation(text, summary) for summary in case.summaries]
     return _worst_result_value(results, case)
 
 
 def _result_of_expectation(text: str, summary: Summary) -> str | None:
-    for expectation in summary.expect:
-        if expectation.text == text:
-            return result_word(expectation.holds)
-    return None
+    return next((result_word(expectation.holds) for expectation in summary.expect if expectation.text == text), None)
 
 
 def _worst_result_value(result_of_each_run: Sequence[str | None], case: Case) -> Value:
@@ -261,7 +255,7 @@ def _worst_result_value(result_of_each_run: Sequence[str | None], case: Case) ->
 
 def untested_value(case: Case) -> Value:
     """The faults of the steps that some run did not test."""
-    incomplete_runs = [summary for _, summary in case.runs if summary.untested_steps]
+    incomplete_runs = [summary for summary in case.summaries if summary.untested_steps]
     if not incomplete_runs:
         return Value("none", 0)
     steps = [step for summary in incomplete_runs for step in summary.untested_steps]

@@ -6,19 +6,12 @@ A *failure* is a scenario with faults, such as `machine down`, or a variant that
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.define.plan.scenarios import (
-    has_fault_variants,
-    row_title,
-    scenario_of,
-)
-from splitbrain.experiments.results.harms.cells.design_cell import (
-    DesignCell,
-    at_the_end,
-)
+from splitbrain.experiments.define.plan.scenarios import has_fault_variants, row_title, scenario_of
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, at_the_end
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
 from splitbrain.experiments.results.harms.cells.step_titles import titles_of
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.harms import Harm
 
 
@@ -30,6 +23,10 @@ class Case(NamedTuple):
     runs: Sequence[Run]
     at_the_end: DesignCell  # their checks and losses
     is_of_failure: bool = False  # the side has another case without faults, which has the usual harms
+
+    @property
+    def summaries(self) -> list[Summary]:
+        return [summary for _, summary in self.runs]
 
     def harms_of(self, run: Run) -> tuple[Harm, ...]:
         impact = run.impact

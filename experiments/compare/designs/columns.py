@@ -5,16 +5,16 @@ worst case. A *calm* case has no fault. Clients in a *closed loop* wait for each
 in an *open loop* send at a fixed rate.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 from splitbrain.experiments.compare.designs import case_values
 from splitbrain.experiments.compare.designs.best import with_best
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.fewer_answers import CLEAR_FACTOR
-from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.rows import DesignRow, has_scenarios, runs_in
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value
-from splitbrain.experiments.compare.designs.worst_case import with_worst_seed, worst_case_column
+from splitbrain.experiments.compare.designs.worst_case import worst_case_column
 from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
@@ -44,11 +44,7 @@ def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[Desi
         seed_counts = tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)
         columns.insert(0, DesignColumn("seeds", "seeds", seed_counts))
     columns += _columns_of_checks(rows)
-    return [column for column in columns if column.name in requested or _has_text(column.values)]
-
-
-def _has_text(values: Sequence[Value]) -> bool:
-    return any(value.text for value in values)
+    return [column for column in columns if column.name in requested or column.has_text]
 
 
 def passed_checks(rows: Sequence[DesignRow]) -> list[str]:
@@ -59,10 +55,6 @@ def passed_checks(rows: Sequence[DesignRow]) -> list[str]:
 
 def _passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
     return all(check in summary.verdicts and summary.verdicts[check].valid is True for summary in summaries)
-
-
-def runs_in(rows: Sequence[DesignRow]) -> list[StoredRun]:
-    return [run for row in rows for run in row.runs]
 
 
 def _summaries_in(rows: Sequence[DesignRow]) -> list[Summary]:
@@ -107,15 +99,10 @@ def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     slow = worst_case_column(SLOW, "slow", rows, case_values.slow_value, metric=ANSWERED)
     if slow.occurs:
         yield slow
-    if any(_has_harmed_throughput(summary) for summary in _summaries_in(rows)):
+    impacts = [summary.impact for summary in _summaries_in(rows) if summary.impact]
+    if any(harm.throughput_ops_s is not None for impact in impacts for harm in impact.harms):
         value_of = case_values.lowest_rate_value
         yield worst_case_column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
-
-
-def _has_harmed_throughput(summary: Summary) -> bool:
-    if not summary.impact:
-        return False
-    return any(harm.throughput_ops_s is not None for harm in summary.impact.harms)
 
 
 def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False) -> DesignColumn:
@@ -129,24 +116,13 @@ def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False
     better = metric_definition(name).better
     value_of = partial(case_values.metric_value, name)
     # A metric that is better in neither direction has no worst case.
-    if is_cost or not better or MetricName.parse(name).metric in OF_CALM_RUN:
-        calm_values = _calm_values(rows, value_of)
-        if _has_text(calm_values):
-            calm_values = tuple(
-                with_worst_seed(value, row, better=better, metric=name)
-                for value, row in zip(calm_values, rows, strict=True)
-            )
-            column = DesignColumn(name, f"{title} without a fault", calm_values, better, metric=name, is_calm=True)
-            return column._replace(subject=title)
+    prefers_calm = is_cost or not better or MetricName.parse(name).metric in OF_CALM_RUN
+    if prefers_calm and has_scenarios(rows) and all(_calm_or_first_case(row).is_calm for row in rows):
+        calm_rows = [row._replace(cases=[_calm_or_first_case(row)]) for row in rows]
+        column = worst_case_column(name, f"{title} without a fault", calm_rows, value_of, better=better, metric=name)
+        if column.has_text:
+            return column._replace(is_calm=True, subject=title)
     return worst_case_column(name, title, rows, value_of, better=better, metric=name)
-
-
-def _calm_values(rows: Sequence[DesignRow], value_of: Callable[[Case], Value]) -> tuple[Value, ...]:
-    """The value of each row's calm case; empty if a row has none, or if no row ran under several scenarios."""
-    cases = [_calm_or_first_case(row) for row in rows]
-    if all(case.is_calm for case in cases) and any(row.has_failures for row in rows):
-        return tuple(value_of(case) for case in cases)
-    return ()
 
 
 def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
@@ -166,19 +142,18 @@ def _load_of(run: StoredRun) -> str:
 
 
 def _calm_or_first_case(row: DesignRow) -> Case:
-    for case in row.cases:
-        if case.is_calm:
-            return case
-    return row.cases[0]
+    return next((case for case in row.cases if case.is_calm), row.cases[0])
+
+
+def losses_of(rows: Sequence[DesignRow]) -> list[ItemHarm]:
+    """Each kind of loss or doubling that some row has, or may have."""
+    cases = [case for row in rows for case in row.cases]
+    return list(dict.fromkeys(loss for case in cases for loss in case_values.losses_in(case)))
 
 
 def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """A column for each kind of loss or doubling, such as `writes lost`, and then for each other anomaly."""
-    losses: list[ItemHarm] = []
-    for row in rows:
-        for case in row.cases:
-            losses += case_values.losses_in(case).keys()
-    for loss in dict.fromkeys(losses):
+    for loss in losses_of(rows):
         title = f"{loss.item}s {loss.fate}"
         yield worst_case_column(title, title, rows, partial(case_values.loss_value, loss), metric=LOST)
     for anomaly in anomalies_in(runs_in(rows)):

@@ -9,8 +9,7 @@ from itertools import permutations, product
 from statistics import median
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.compare.designs.cases import Case
-from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.rows import DesignRow, indexes_by_point
 from splitbrain.experiments.compare.metrics.unanswered import FAR_FEWER_SHARE, FEWER_SHARE, answers_too_few
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.results.overview.readings import ANSWERED, THROUGHPUT
@@ -42,17 +41,13 @@ def tiers_by_answers(rows: Sequence[DesignRow]) -> list[int]:
     rows that the fewest of the remaining ones surpass.
     """
     answers = [_answers_of(row) for row in rows]
-    indexes_by_point: dict[str, set[int]] = {}
-    for index, row in enumerate(rows):
-        indexes_by_point.setdefault(row.point, set()).add(index)
-
     tiers = [0] * len(rows)
-    for indexes in indexes_by_point.values():
+    for indexes in indexes_by_point(rows):
         surpassed_by: dict[int, set[int]] = {index: set() for index in indexes}
         for index, other in permutations(indexes, 2):
             if _answers_fewer(answers[index], answers[other], by_share=FAR_FEWER_SHARE):
                 surpassed_by[index].add(other)
-        remaining = indexes
+        remaining = set(indexes)
         while remaining:
             counts = {index: len(surpassed_by[index] & remaining) for index in remaining}
             fewest = min(counts.values())
@@ -63,7 +58,11 @@ def tiers_by_answers(rows: Sequence[DesignRow]) -> list[int]:
 
 
 def _answers_of(row: DesignRow) -> _Answers:
-    return _Answers(_clients_of_closed_loops(row), _worst_case_by_failure(row))
+    worst_by_failure: dict[str, _BySeed] = {}
+    for case in sorted(row.cases, key=lambda case: _median_share_answered(case.summaries)):
+        worst_by_failure.setdefault(case.failure, {summary.seed: summary for summary in case.summaries})
+    clients = [workload.clients for workload in workloads_of(row.runs[0].plan) if not workload.is_open]
+    return _Answers(sum(clients) if clients else None, worst_by_failure)
 
 
 def _answers_fewer(row: _Answers, other: _Answers, *, by_share: float = FEWER_SHARE) -> bool:
@@ -73,27 +72,9 @@ def _answers_fewer(row: _Answers, other: _Answers, *, by_share: float = FEWER_SH
 
     cases, other_cases = row.by_failure, other.by_failure
     pairs = [(case, other_cases[failure]) for failure, case in cases.items() if failure in other_cases]
-    for by_seed, other_by_seed in pairs or product(cases.values(), other_cases.values()):
-        if _has_fewer_answers(by_seed, other_by_seed, by_share=by_share, by_rate=by_rate):
-            return True
-    return False
-
-
-def _worst_case_by_failure(row: DesignRow) -> dict[str, _BySeed]:
-    cases_by_failure: dict[str, list[Case]] = {}
-    for case in row.cases:
-        cases_by_failure.setdefault(case.failure, []).append(case)
-    worst_cases: dict[str, _BySeed] = {}
-    for failure, cases in cases_by_failure.items():
-        worst = min(cases, key=lambda case: _median_share_answered([summary for _, summary in case.runs]))
-        worst_cases[failure] = {summary.seed: summary for _, summary in worst.runs}
-    return worst_cases
-
-
-def _clients_of_closed_loops(row: DesignRow) -> int | None:
-    """The number of a row's clients that are in closed loops; None if all its loops are open."""
-    counts = [workload.clients for workload in workloads_of(row.runs[0].plan) if not workload.is_open]
-    return sum(counts) if counts else None
+    if not pairs:  # they share no failure, so each case meets all of the other row
+        pairs = list(product(cases.values(), other_cases.values()))
+    return any(_has_fewer_answers(*pair, by_share=by_share, by_rate=by_rate) for pair in pairs)
 
 
 def _has_fewer_answers(by_seed: _BySeed, other_by_seed: _BySeed, *, by_share: float, by_rate: bool) -> bool:

@@ -4,12 +4,10 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.case_values import losses_in
-from splitbrain.experiments.compare.designs.columns import passed_checks
-from splitbrain.experiments.compare.designs.rows import DesignRow
+from splitbrain.experiments.compare.designs.columns import losses_of, passed_checks
+from splitbrain.experiments.compare.designs.rows import DesignRow, has_scenarios
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses, has_all_writes, hides_losses
-from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.readings import LOST
 
 MOST_FAILURES = 4  # a note names at most this many failures
@@ -18,17 +16,14 @@ OTHER_SEEDS = "the rows have different seeds, so a small difference may be chanc
 
 def notes_of(comparison: Comparison, rows: Sequence[DesignRow], *, has_outcomes: bool) -> tuple[str, ...]:
     """The legend and the doubts. `has_outcomes`: the table shows them."""
-    notes = []
-    if legend := _legend(comparison, rows):
-        notes.append("; ".join(legend))
-    notes += _doubts(comparison, rows, has_outcomes=has_outcomes)
-    return tuple(notes)
+    notes = ["; ".join(_legend(comparison, rows)), *_doubts(comparison, rows, has_outcomes=has_outcomes)]
+    return tuple(note for note in notes if note)
 
 
 def _legend(comparison: Comparison, rows: Sequence[DesignRow]) -> list[str]:
     """The phrases that say how to read the table, and what holds for all its rows."""
     phrases = []
-    if any(row.has_failures for row in rows):
+    if has_scenarios(rows):
         phrases.append("each value is that of the worst scenario, unless it is without a fault")
     if any(row.seeds > 1 for row in rows):
         phrases.append("medians over the seeds")
@@ -45,16 +40,13 @@ def _legend(comparison: Comparison, rows: Sequence[DesignRow]) -> list[str]:
 
 def _phrase_on_losses(rows: Sequence[DesignRow]) -> str:
     """What it means that the table shows no lost writes; empty if there is nothing to explain."""
-    runs: list[Run] = []
-    for row in rows:
-        for case in row.cases:
-            runs += case.runs
+    runs = [run for row in rows for run in row.case_runs]
     if unchecked := [row for row in rows if not all(checks_losses(case.runs) for case in row.cases)]:
         where = f" for {_listed_titles(unchecked)}" if len(unchecked) < len(rows) else ""
         return f"lost writes were not checked{where}: add `final: {{}}`"
     if has_all_writes(runs):
         return "no write lost in any"
-    kinds = {loss.kind for row in rows for case in row.cases for loss in losses_in(case)}
+    kinds = {loss.kind for loss in losses_of(rows)}
     if any(hides_losses(run) for run in runs):
         none_found = "" if "lost" in kinds else "no loss found in any, but "
         return f"{none_found}a register can hide a lost write, the workload `set` can't"
@@ -63,10 +55,9 @@ def _phrase_on_losses(rows: Sequence[DesignRow]) -> str:
 
 
 def _doubts(comparison: Comparison, rows: Sequence[DesignRow], *, has_outcomes: bool) -> Iterator[str]:
-    """A line for each thing that limits the values and the outcomes, with the sides that it concerns."""
-    if line := filtered_line(rows):
-        yield line
-    if len({_seeds_of(row) for row in rows}) > 1:
+    """A line for each thing that limits the values and the outcomes, with the sides concerned. Some may be empty."""
+    yield filtered_line(rows)
+    if len({frozenset(run.plan.seed for run in row.runs) for row in rows}) > 1:
         has_shared_seeds = any(metric.pairs for part in comparison.parts for metric in part.metrics)
         yield f"{OTHER_SEEDS}; outcomes rest on the shared ones" if has_shared_seeds and has_outcomes else OTHER_SEEDS
     yield from _not_run_lines(rows)
@@ -76,15 +67,13 @@ def _doubts(comparison: Comparison, rows: Sequence[DesignRow], *, has_outcomes: 
     if rows_with_other_faults:
         yield f"with other faults than the baseline: {_listed_titles(rows_with_other_faults)}"
     gap_line = _gap_line([row for row in rows if row.letter not in letters_with_other_faults])
-    if gap_line and has_outcomes:
+    if has_outcomes:
         yield gap_line
 
     if all(row.seeds == 1 for row in rows):
         yield ONE_SEED
     elif not gap_line and any(row.outcome == "undecided" for row in rows):
-        doubt = doubt_of(comparison, with_seeds=has_outcomes)
-        if doubt:
-            yield doubt
+        yield doubt_of(comparison, with_seeds=has_outcomes)
 
 
 def filtered_line(rows: Sequence[DesignRow]) -> str:
@@ -93,10 +82,6 @@ def filtered_line(rows: Sequence[DesignRow]) -> str:
     if not partial:
         return ""
     return f"the filters left out some runs of {_listed_titles(partial)}; the values of the rest may flatter a design"
-
-
-def _seeds_of(row: DesignRow) -> frozenset[int]:
-    return frozenset(run.plan.seed for run in row.runs)
 
 
 def _not_run_lines(rows: Sequence[DesignRow]) -> Iterator[str]:

@@ -5,7 +5,7 @@ Sides are known by their letters, and side `a` is the baseline. A *failure* is a
 each of them.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdict_in
@@ -21,6 +21,7 @@ from splitbrain.experiments.define.plan.scenarios import (
     scenario_of,
 )
 from splitbrain.experiments.define.spec.amounts import size_order
+from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import StoredRun
 
 BASELINE_OUTCOME = "baseline"
@@ -32,7 +33,6 @@ class DesignRow(NamedTuple):
     letter: str
     title: str
     label: str  # the part of the title that is no setting
-    words: Sequence[str]  # its settings, such as `nodes=5`, even those that a shortened title leaves out
     point: str  # the variant or matrix point of this row; empty if each side has one row
     runs: Sequence[StoredRun]
     cases: Sequence[Case]
@@ -63,6 +63,25 @@ class DesignRow(NamedTuple):
         """Whether it ran under several scenarios."""
         return len(self.cases) > 1
 
+    @property
+    def case_runs(self) -> list[Run]:
+        """The runs of all its cases, with their summaries."""
+        return [run for case in self.cases for run in case.runs]
+
+
+def has_scenarios(rows: Iterable[DesignRow]) -> bool:
+    return any(row.has_failures for row in rows)
+
+
+def indexes_by_point(rows: Sequence[DesignRow]) -> list[list[int]]:
+    """For each point, the indexes of its rows. Only those compete with each other."""
+    points = dict.fromkeys(row.point for row in rows)
+    return [[index for index, row in enumerate(rows) if row.point == point] for point in points]
+
+
+def runs_in(rows: Iterable[DesignRow]) -> list[StoredRun]:
+    return [run for row in rows for run in row.runs]
+
 
 class _Point(NamedTuple):
     """The rows of one point, which have the same baseline."""
@@ -84,7 +103,6 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
     names = comparison.names
     assert names is not None  # only the parts of a comparison have none
     cases = cases_by_letter(point.runs_by_letter)
-    verdicts = _verdicts_by_letter(comparison, point)
     failures = {letter: _failure_titles(runs) for letter, runs in point.runs_by_letter.items()}
     titles_of_all_failures: dict[str, str] = {}
     for side_failures in failures.values():
@@ -100,11 +118,10 @@ def _rows_of_point(comparison: Comparison, point: _Point) -> list[DesignRow]:
             letter=letter,
             title=names.titles[index],
             label=names.labels[index],
-            words=names.words[index],
             point=point.name,
             runs=point.runs_by_letter[letter],
             cases=cases[letter],
-            verdict=verdicts.get(letter),
+            verdict=None if letter == BASELINE else verdict_in(comparison, point.parts, letter, with_quotes=False),
             not_run=[title for name, title in titles_of_all_failures.items() if name not in failures[letter]],
             is_spared=any(name not in failures[letter] for name in failures[BASELINE]),
             kept_runs=len(side.runs),
@@ -164,18 +181,10 @@ def _runs_by_letter(comparison: Comparison, parts: Sequence[Comparison]) -> dict
     return runs_by_letter
 
 
-def _verdicts_by_letter(comparison: Comparison, point: _Point) -> dict[str, SideVerdict]:
-    """The verdict on each side of a point, except the baseline."""
-    letters = [letter for letter in point.runs_by_letter if letter != BASELINE]
-    return {letter: verdict_in(comparison, point.parts, letter, with_quotes=False) for letter in letters}
-
-
 def _failure_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
     """The title of each scenario with faults, by its name."""
     plans_by_scenario: dict[str, list[Plan]] = {}
     for run in runs:
-        if not run.plan.chaos:
-            continue
-        if scenario := scenario_of(run.plan):
+        if run.plan.chaos and (scenario := scenario_of(run.plan)):
             plans_by_scenario.setdefault(scenario.name, []).append(run.plan)
     return {name: row_title(plans) for name, plans in plans_by_scenario.items()}

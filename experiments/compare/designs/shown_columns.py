@@ -5,14 +5,13 @@ from functools import partial
 
 from splitbrain.experiments.compare.designs.best import with_best
 from splitbrain.experiments.compare.designs.case_values import failed_value, lacking_value, time_served_value
-from splitbrain.experiments.compare.designs.columns import RELEASED_TITLES, metric_column, runs_in
-from splitbrain.experiments.compare.designs.rows import DesignRow
-from splitbrain.experiments.compare.designs.time_served import time_served_share
+from splitbrain.experiments.compare.designs.columns import RELEASED_TITLES, metric_column
+from splitbrain.experiments.compare.designs.rows import DesignRow, has_scenarios, runs_in
+from splitbrain.experiments.compare.designs.time_served import has_open_loop, time_served_share
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value
 from splitbrain.experiments.compare.designs.worst_case import worst_case_column
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
-from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, P99, STALE, as_in_cells
 from splitbrain.experiments.results.overview.results import TWO_LEADERS
@@ -35,23 +34,24 @@ def shown_columns(
     if requested:
         return [_with_shown_title(column) for column in columns]
     named = judged_metrics(runs_in(rows))
-    has_scenarios = any(row.has_failures for row in rows)
     # A metric on stale reads is left out if the blocks mean something else by that word.
     agreeing_with_blocks = as_in_cells((column.name for column in columns), (run.summary for run in runs_in(rows)))
     shown: list[DesignColumn] = []
     for column in columns:
         if column.name == ANSWERED:
             shown += _availabilities(column, rows, is_named=ANSWERED in named)
-            shown += _failed_in_all(rows)
+            if not has_scenarios(rows):
+                shown += _failed_in_all(rows)
         elif column.name in named:
             shown.append(column._replace(is_named=True))
-        elif column.name == P99 and has_scenarios:  # like the p50 beside it, it is then of the run without a fault
+        elif column.name == P99 and has_scenarios(rows):  # like the p50 beside it, it is of the run without a fault
             shown.append(with_best(metric_column(P99, rows, is_cost=True), rows))
-        elif column.name in agreeing_with_blocks and not _is_needless(column, has_scenarios=has_scenarios):
+        elif column.name in agreeing_with_blocks and not _is_needless(column, rows):
             shown.append(column)
-    if TWO_LEADERS not in named:
-        shown += _two_leaders(rows)
-    shown += _lacking(rows)
+    if not has_scenarios(rows):
+        if TWO_LEADERS not in named:
+            shown += _two_leaders(rows)
+        shown += _lacking(rows)
     return sorted(map(_with_shown_title, shown), key=lambda column: not _counts_anomalies(column))
 
 
@@ -71,8 +71,6 @@ def _counts_anomalies(column: DesignColumn) -> bool:
 
 def _failed_in_all(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The failed requests of whole runs, if there are any. A reader would otherwise add up those of the blocks."""
-    if any(row.has_failures for row in rows):
-        return
     values = tuple(failed_value(row.cases[0]) for row in rows)
     if any(seed.number for value in values for seed in value.seed_values):
         yield with_best(DesignColumn(FAILED, "failed", values, better="lower"), rows)
@@ -80,8 +78,6 @@ def _failed_in_all(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
 
 def _lacking(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """What the final reads of only some servers lack. The blocks of scenarios have it in their cells."""
-    if any(row.has_failures for row in rows):
-        return
     runs = [run for row in rows for run in row.cases[0].runs]
     for item in dict.fromkeys(lacking.item for run in runs for lacking in run.impact.lacking):
         values = tuple(lacking_value(item, row.cases[0]) for row in rows)
@@ -90,16 +86,13 @@ def _lacking(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
 
 def _two_leaders(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The time in which two servers believed that they led, if most seeds of some design with a schedule have any."""
-    has_any = any(run.summary and run.summary.metrics.get(TWO_LEADERS) for run in runs_in(rows))
-    if not has_any or any(row.has_failures for row in rows):
-        return
     column = metric_column(TWO_LEADERS, rows)
     if any(column.numbers):
         yield column._replace(title="two leaders", values=tuple(value._replace(worst=None) for value in column.values))
 
 
-def _is_needless(column: DesignColumn, *, has_scenarios: bool) -> bool:
-    if column.name in ONLY_IN_BLOCKS or (has_scenarios and column.name in IN_BLOCKS_OF_SCENARIOS):
+def _is_needless(column: DesignColumn, rows: Sequence[DesignRow]) -> bool:
+    if column.name in ONLY_IN_BLOCKS or (has_scenarios(rows) and column.name in IN_BLOCKS_OF_SCENARIOS):
         return True
     return column.name == NO_ANSWERS and not column.occurs
 
@@ -110,18 +103,16 @@ def _availabilities(available: DesignColumn, rows: Sequence[DesignRow], *, is_na
     A closed loop sends little during an outage, so its share of answered requests would flatter it. It shows that share
     only if the experiment's file names the metric (`is_named`).
     """
-    has_scenarios = any(row.has_failures for row in rows)
     shares_by_run = {run.origin.run: time_served_share(run) for run in runs_in(rows)}
-    title = "lowest time served" if has_scenarios else "time served"
+    title = "lowest time served" if has_scenarios(rows) else "time served"
     value_of = partial(time_served_value, shares_by_run)
     served = worst_case_column(TIME_SERVED, title, rows, value_of, better="higher", metric=ANSWERED)
-    if any(value.text for value in served.values):
+    if served.has_text:
         yield with_best(served, rows)
 
     values = []
     for row, value in zip(rows, available.values, strict=True):
-        has_open_loop = any(workload.is_open for workload in workloads_of(row.runs[0].plan))
-        values.append(value if has_open_loop or is_named else Value())
+        values.append(value if is_named or has_open_loop(row.runs[0]) else Value())
     if any(value.text for value in values):
-        title = "lowest availability" if has_scenarios else available.title
+        title = "lowest availability" if has_scenarios(rows) else available.title
         yield available._replace(title=title, values=tuple(values))

@@ -83,11 +83,10 @@ class DesignTable(NamedTuple):
     def to_json(self) -> dict[str, Any]:
         """Plain values. A metric's value is in its own unit; that of a check is the share of runs that fail it."""
         columns = [{"name": column.name, "title": column.title, "better": column.better} for column in self.columns]
-        rows = [self._row_to_json(index) for index in range(len(self.rows))]
         return {
             "settings": [setting.path for setting in self.settings],
             "columns": columns,
-            "rows": rows,
+            "rows": [self._row_to_json(index) for index in range(len(self.rows))],
             "notes": [self.order_note, *self.notes] if self.order_note else list(self.notes),
         }
 

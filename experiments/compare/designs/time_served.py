@@ -49,8 +49,11 @@ def time_served_text(runs: Sequence[StoredRun]) -> str:
 
 def replaced_metrics(runs: Iterable[StoredRun]) -> list[str]:
     """The metrics that a view leaves out beside the time served: the availability, unless some workload has a rate."""
-    has_open_loop = any(workload.is_open for run in runs for workload in workloads_of(run.plan))
-    return [] if has_open_loop else [ANSWERED]
+    return [] if any(map(has_open_loop, runs)) else [ANSWERED]
+
+
+def has_open_loop(run: StoredRun) -> bool:
+    return any(workload.is_open for workload in workloads_of(run.plan))
 
 
 def _measured(run: StoredRun) -> float | None:

@@ -89,6 +89,11 @@ class DesignColumn(NamedTuple):
         return [value.exported_number for value in self.values]
 
     @property
+    def has_text(self) -> bool:
+        """Whether any row has a value."""
+        return any(value.text for value in self.values)
+
+    @property
     def occurs(self) -> bool:
         """Whether it is above 0 in any run."""
         return any(value.number or value.worst for value in self.values)

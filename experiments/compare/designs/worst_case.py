@@ -39,12 +39,6 @@ def worst_case_column(
     return DesignColumn(name, title, values, better, metric)
 
 
-def with_worst_seed(median: Value, row: DesignRow, *, better: str, metric: str) -> Value:
-    """A value with the worst of its own seeds, if that is worse by a change of `metric` that matters."""
-    seeds = [WorstSeed(seed_value) for seed_value in median.seed_values]
-    return median._replace(worst=_worst_seed(seeds, median, row, better=better, metric=metric))
-
-
 def _value_of_row(row: DesignRow, value_of: Callable[[Case], Value], *, better: str, metric: str) -> Value:
     """The value of a row's worst case, with the name of its failure, and the worst seed under any failure.
 
@@ -61,12 +55,14 @@ def _value_of_row(row: DesignRow, value_of: Callable[[Case], Value], *, better: 
     if not are_all_alike:
         shown = shown.noted(_failures_text(worst.case, measured))
 
+    if not better or is_set_by_arrivals(metric, row.runs):
+        return shown
     seeds = []
     for case, value in of_all_cases:
         is_named_in_note = bool(shown.note) and case.failure == worst.case.failure
         failure = case.failure if row.has_failures and not is_named_in_note else ""
         seeds += [WorstSeed(seed_value, failure) for seed_value in value.seed_values]
-    return shown._replace(worst=_worst_seed(seeds, shown, row, better=better, metric=metric))
+    return shown._replace(worst=_worst_seed(seeds, shown, better=better, metric=metric))
 
 
 def _badness(of_case: _CaseValue, *, better: str) -> _Badness:
@@ -91,11 +87,9 @@ def _failures_text(worst: Case, measured: Sequence[_CaseValue]) -> str:
     return f"{worst.failure}; also {others}"
 
 
-def _worst_seed(
-    seeds: Sequence[WorstSeed], shown: Value, row: DesignRow, *, better: str, metric: str
-) -> WorstSeed | None:
+def _worst_seed(seeds: Sequence[WorstSeed], shown: Value, *, better: str, metric: str) -> WorstSeed | None:
     """The worst of some seeds; None unless it is worse than the shown value by a change of `metric` that matters."""
-    if not seeds or not better or shown.number is None or is_set_by_arrivals(metric, row.runs):
+    if not seeds or shown.number is None:
         return None
     worst_of = min if better == "higher" else max
     worst = worst_of(seeds, key=lambda seed: seed.value.number)

@@ -9,27 +9,16 @@ from statistics import median
 
 from splitbrain.experiments.measure.over_seeds import AT_LEAST
 from splitbrain.experiments.results.harms.cells.medians import median_count
-from splitbrain.experiments.results.harms.cells.words import (
-    range_text,
-    spaced,
-    to_the_end,
-    whom,
-)
+from splitbrain.experiments.results.harms.cells.words import range_text, spaced, to_the_end, whom
+from splitbrain.experiments.results.overview.readings import P50, THROUGHPUT
 from splitbrain.experiments.results.periods.latencies import APART, LEAST_ANSWERS, are_apart
 from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import amount_text, share_text, time_text
 from splitbrain.experiments.views.blocks.block import BLANK, ZERO, Column, Entry, Group, single_column
-from splitbrain.experiments.views.blocks.by_users import (
-    Design,
-    clients_and_deliveries,
-    column_of,
-    split,
-    users_of,
-)
+from splitbrain.experiments.views.blocks.by_users import Design, clients_and_deliveries, column_of, split, users_of
 
 STALE_READS = "stale"
-P50 = "latency_p50_ms"
 MOST_OF_PERIOD = 0.8  # a time of stale reads is left out if it is this share of the period in all designs
 LEAST_SLOW_TIME_MS, LEAST_SLOW_TIME_SHARE = 1_000, 0.1  # fewer slow answers show only in the slowest one
 THROUGHOUT, UNRECOVERED = Entry("throughout"), Entry("to the end")  # of a harm without a length of its own
@@ -145,7 +134,7 @@ def stale_time_groups(designs: Sequence[Design]) -> Iterator[Group]:
     """For how long reads were stale, if in some design that was only a part of the period, or lasted to the end."""
     shares = [_longest(design.cell.unusual("stale")) for design in designs]
     if any(share.lasts_to_end or share.length_ms < MOST_OF_PERIOD * share.period_ms for share in filter(None, shares)):
-        yield single_column("stale for", "stale for", list(map(_stale_time_entry, designs, shares)))
+        yield single_column("stale for", "stale for", map(_stale_time_entry, designs, shares))
 
 
 def _stale_time_entry(design: Design, share: Share | None) -> Entry:
@@ -193,7 +182,7 @@ def _time_entry(length_ms: float, *, lasts_to_end: bool) -> Entry:
 
 def mean_rate_groups(designs: Sequence[Design]) -> Iterator[Group]:
     """The answers a second of each closed loop."""
-    return _by_workload(Group("throughput_ops_s", "mean rate", ()), designs, partial(_rate_entry, is_lowest=False))
+    return _by_workload(Group(THROUGHPUT, "mean rate", ()), designs, partial(_rate_entry, is_lowest=False))
 
 
 def lowest_rate_groups(designs: Sequence[Design]) -> Iterator[Group]:
@@ -202,8 +191,11 @@ def lowest_rate_groups(designs: Sequence[Design]) -> Iterator[Group]:
     return _by_workload(group, designs, partial(_rate_entry, is_lowest=True))
 
 
-def low_time_groups(designs: Sequence[Design]) -> Iterator[Group]:
-    return _by_workload(Group("low for", "low for", ()), designs, _low_time_entry)
+def rate_groups(designs: Sequence[Design]) -> Iterator[Group]:
+    """Both, and for how long the rate was low."""
+    yield from mean_rate_groups(designs)
+    yield from lowest_rate_groups(designs)
+    yield from _by_workload(Group("low for", "low for", ()), designs, _low_time_entry)
 
 
 def _by_workload(group: Group, designs: Sequence[Design], entry_of: Callable[[Design, str], Entry]) -> Iterator[Group]:
@@ -227,7 +219,7 @@ def _rate_entry(design: Design, workload: str, *, is_lowest: bool) -> Entry:
         return BLANK
     ops_s = median(throughput.lowest_ops_s if is_lowest else throughput.mean_ops_s for throughput in throughputs)
     has_lag = _has_lag(design, [group for group in design.users if group.workload == workload])
-    return Entry(spaced(AT_LEAST if has_lag else "", amount_text(ops_s or 0, "ops/s")), ops_s)
+    return Entry(spaced(AT_LEAST if has_lag else "", amount_text(ops_s, "ops/s")), ops_s)
 
 
 def _low_time_entry(design: Design, workload: str) -> Entry:

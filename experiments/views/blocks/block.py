@@ -1,6 +1,6 @@
 """A block as data: columns of plain numbers, with an entry for each design."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Any, Literal, NamedTuple, TypeAlias
 
 from splitbrain.experiments.results.harms.cells.words import in_runs_entry, spaced
@@ -25,6 +25,7 @@ class Entry(NamedTuple):
 
 BLANK = Entry("-")
 ZERO = Entry("0", 0)
+PASSES = Entry("passes", 0)
 
 
 class Column(NamedTuple):
@@ -93,11 +94,10 @@ class Block(NamedTuple):
         return {"title": self.title, "columns": columns, "rows": rows}
 
     def _row_to_json(self, design: int) -> dict[str, Any]:
-        words = self.words[design]
         entries = self.entries(design)
         return {
             "title": self.designs[design],
-            "words": words,
+            "words": self.words[design],
             "values": [entry.number for entry in entries],
             "texts": [entry.text for entry in entries],
             "remarks": [remark.text for remark in self.all_remarks if remark.design == design],
@@ -108,15 +108,27 @@ def single_column(name: str, title: str, entries: Iterable[Entry]) -> Group:
     return Group(name, title, (Column("", tuple(entries)),))
 
 
+def text_column(name: str, title: str, texts: Sequence[str], *, in_remark: str = "") -> Group:
+    """A column with a text for each design, which may be empty. In a narrow block they are remarks.
+
+    Args:
+        in_remark: the words that follow a text there.
+    """
+    remarks = tuple(Remark(design, spaced(text, in_remark)) for design, text in enumerate(texts) if text)
+    group = single_column(name, title, (Entry(text) if text else BLANK for text in texts))
+    return group._replace(narrower=Group(name, title, columns=(), remarks=remarks))
+
+
 def count_entry(count: int, *, is_bound: bool = False) -> Entry:
     return Entry(f"at least {count:,}" if is_bound else f"{count:,}", count)
 
 
-def results_group(noun: str, columns: Sequence[Column]) -> Group:
+def results_group(noun: str, columns: Sequence[Column], *, passing: Collection[int] = ()) -> Group:
     """The group for the results of checks or of expectations. `noun` is `check` or `expectation`.
 
     A single column is titled like `check linearizable`. Several stand under `checks`, and have a narrower form: one
-    column with each design's worst result, and remarks such as `linearizable: fails`.
+    column with each design's worst result, and remarks such as `linearizable: fails`. There, a design that has none
+    of these results passes if it is among the `passing`, which pass all their own.
     """
     name = f"{noun}s"
     if len(columns) == 1:
@@ -125,7 +137,8 @@ def results_group(noun: str, columns: Sequence[Column]) -> Group:
     worst_entries = []
     remarks = []
     for design, entries in enumerate(zip(*(column.entries for column in columns), strict=True)):
-        worst_entries.append(max(entries, key=_severity))
+        worst = max(entries, key=_severity)
+        worst_entries.append(PASSES if worst == BLANK and design in passing else worst)
         for column, entry in zip(columns, entries, strict=True):
             if entry.style in ("bad", "unsure"):
                 remarks.append(Remark(design, f"{column.head}: {entry.text}"))

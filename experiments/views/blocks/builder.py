@@ -1,17 +1,16 @@
 """Makes the block of a row of a table, whose cells must have their measures."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.results.harms.cells.statement import Statement
+from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.measures import Measures
 from splitbrain.experiments.views.blocks import answers, cluster, failures
-from splitbrain.experiments.views.blocks.block import BLANK, Block, Group, Remark
+from splitbrain.experiments.views.blocks.block import BLANK, Block, Entry, Group, Remark, single_column, text_column
 from splitbrain.experiments.views.blocks.by_users import Design
 from splitbrain.experiments.views.blocks.cluster import BlockCell
-from splitbrain.experiments.views.blocks.commands import with_outcomes
 from splitbrain.experiments.views.blocks.usual import usual_groups
 from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable
@@ -34,7 +33,7 @@ def block_of(row: HarmRow, table: HarmTable) -> Block:
         *_grave_groups(cells, row, table),
         *failures.failed_groups(designs.failures, is_split=True),
         *failures.outage_groups(designs.failures),
-        *(answers.mean_rate_groups(designs.answers) if row.is_usual else _rate_groups(designs.answers)),
+        *(answers.mean_rate_groups(designs.answers) if row.is_usual else answers.rate_groups(designs.answers)),
         *answers.p50_groups(designs.answers),
         *answers.slowest_groups(designs.failures),
         *answers.slow_time_groups(designs.answers),
@@ -47,6 +46,38 @@ def block_of(row: HarmRow, table: HarmTable) -> Block:
     is_any_harmed = any(map(_is_harmed, row.cells))
     has_entries = [is_any_harmed and (_is_harmed(cell) or _has_numbers(cell)) for cell in row.cells]
     return _block(row, table, groups, has_entries)
+
+
+def worst_place_block(rows: Sequence[HarmRow], table: HarmTable) -> Block:
+    """A block with each design at its own worst place. `rows` are those of one failure, one for each place.
+
+    The first column, `worst at`, names all places with the same cell: `eu or us`, or `any` if no place differs.
+    """
+    if len(rows) == 1:
+        return block_of(rows[0], table)
+    worst_cells = []
+    place_entries = []
+    for design in range(len(table.designs)):
+        worst = max((row.cells[design] for row in rows), key=lambda cell: cell.gravity)
+        worst_rows = [row for row in rows if row.cells[design].statements == worst.statements]
+        at_own_place = [row for row in worst_rows if _is_at_own_place(row, design)]
+        names = [name for row in at_own_place or worst_rows for name in row.place_names]
+        worst_cells.append(worst)
+        place_entries.append(Entry("any" if len(worst_rows) == len(rows) else some(names, "or")))
+    block = block_of(HarmRow(rows[0].titles, tuple(worst_cells)), table)
+    if not block.groups:  # it has only words, such as `no harm`
+        return block
+    return block._replace(groups=(single_column("place", "worst at", place_entries), *block.groups))
+
+
+def _is_at_own_place(row: HarmRow, design: int) -> bool:
+    """Whether a design really ran at a row's place.
+
+    One without a leader did not run at `the leader`, and its cell there repeats that of another place.
+    """
+    design_cell = row.cells[design].design_cell
+    plans = [plan for plan, _ in design_cell.runs] if design_cell else []
+    return any(plan.scenario and plan.scenario.place in row.places for plan in plans)
 
 
 def released_block(row: HarmRow, table: HarmTable) -> Block:
@@ -101,15 +132,9 @@ def _grave_groups(cells: Sequence[BlockCell], row: HarmRow, table: HarmTable) ->
     yield from cluster.loss_groups(cells, cells if row.is_usual else under_failures)
 
 
-def _rate_groups(designs: Sequence[Design]) -> Iterator[Group]:
-    yield from answers.mean_rate_groups(designs)
-    yield from answers.lowest_rate_groups(designs)
-    yield from answers.low_time_groups(designs)
-
-
 def _after_heal_groups(designs: Sequence[Design]) -> Iterator[Group]:
     """Under a scenario, the measures that were not yet as usual in some design."""
-    groups = list(_rate_groups(designs))
+    groups = list(answers.rate_groups(designs))
     if any(design.cell.latencies for design in designs):
         groups += answers.p50_groups(designs)
     groups += answers.slow_time_groups(designs)
@@ -138,15 +163,21 @@ def _block(row: HarmRow, table: HarmTable, groups: Sequence[Group], has_entries:
         words.append("" if has_entries[design] else cell.text or BLANK.text)
         if has_entries[design]:
             others = [statement for statement in cell.statements if not statement.has_column]
-            doubts += _remarks(design, (statement for statement in others if statement.aspect in DOUBTS))
-            remarks += _remarks(
-                design, (statement for statement in others if statement.aspect not in (*DOUBTS, *OUTCOMES))
-            )
+            doubts += [Remark(design, other.text) for other in others if other.aspect in DOUBTS]
+            remarks += [Remark(design, other.text) for other in others if other.aspect not in (*DOUBTS, *OUTCOMES)]
         remarks += [Remark(design, statement.note) for statement in cell.statements if statement.note]
     shown_groups = tuple(groups) if any(has_entries) else ()
     block = Block(row.title, table.designs, shown_groups, tuple(words), tuple(remarks), tuple(doubts))
     return with_outcomes(block, row.cells)
 
 
-def _remarks(design: int, statements: Iterable[Statement]) -> list[Remark]:
-    return [Remark(design, statement.text) for statement in statements]
+def with_outcomes(block: Block, cells: Sequence[HarmCell]) -> Block:
+    """The block with a first column for the outcomes of an operator's commands, if it has any.
+
+    A design that has words in place of entries gets none, since those words include its outcomes.
+    """
+    texts = []
+    for cell, words in zip(cells, block.words, strict=True):
+        outcomes = [statement.text for statement in cell.statements if statement.aspect in OUTCOMES]
+        texts.append("" if words else "; ".join(outcomes))
+    return block._replace(groups=(text_column("command", "command", texts), *block.groups)) if any(texts) else block

@@ -1,7 +1,6 @@
 """Gives a measure a column for each set of users who fare alike under every design."""
 
 from collections.abc import Callable, Collection, Iterable, Sequence
-from itertools import combinations
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.results.harms.cells.words import short_whom
@@ -26,6 +25,10 @@ class Design(NamedTuple):
     def users(self) -> set[UserGroup]:
         return {group for run in self.runs for group in run.users}
 
+    def counts(self, kind: Counted, users: Collection[UserGroup]) -> list[int]:
+        """Those of the runs that have any."""
+        return [count for run in self.runs if (count := run.tally(kind, users).hits)]
+
     def has_like_shares(self, kind: Counted, group: UserGroup, other: UserGroup) -> bool:
         tallies = [pooled(run.tally(kind, [users]) for run in self.runs) for users in (group, other)]
         return not differ(tallies, factor=APART, standard_errors=MANY_TESTS)
@@ -46,14 +49,8 @@ def clients_and_deliveries(users: Collection[UserGroup]) -> tuple[set[UserGroup]
 
 def column_of(designs: Sequence[Design], users: Collection[UserGroup], entry_of: EntryOf, head: str = "") -> Column:
     """An entry is blank if its design has none of these users."""
-    return Column(
-        head, tuple(BLANK if design.users.isdisjoint(users) else entry_of(design, users) for design in designs)
-    )
-
-
-def are_all_alike(design: Design, users: Collection[UserGroup], are_alike: AreAlike) -> bool:
-    """False only in a column for all who call one function, if there were too many sets of users."""
-    return all(are_alike(design, *pair) for pair in combinations(sorted(design.users.intersection(users)), 2))
+    entries = (BLANK if design.users.isdisjoint(users) else entry_of(design, users) for design in designs)
+    return Column(head, tuple(entries))
 
 
 def split(

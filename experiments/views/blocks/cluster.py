@@ -22,14 +22,15 @@ from splitbrain.experiments.results.store.harms import Harm, Kind
 from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.views.blocks.block import (
     BLANK,
+    PASSES,
     ZERO,
     Column,
     Entry,
     Group,
-    Remark,
     count_entry,
     results_group,
     single_column,
+    text_column,
 )
 from splitbrain.experiments.views.blocks.by_users import Design
 
@@ -147,9 +148,8 @@ def _without_loss(example: Harm, cell: BlockCell) -> Entry:
         return AS_USUAL
     if example.kind == "doubled":
         return ZERO
-    if not checks_losses(design_cell.runs):
-        return NOT_CHECKED
-    if example.item == "record" and not all(map(counts_lost_records, design_cell.runs)):
+    is_uncounted = example.item == "record" and not all(map(counts_lost_records, design_cell.runs))
+    if is_uncounted or not checks_losses(design_cell.runs):
         return NOT_CHECKED
     return NONE_FOUND if any(map(hides_losses, design_cell.runs)) else ZERO
 
@@ -177,7 +177,7 @@ def _check_entry(example: Harm, cell: BlockCell) -> Entry:
         return Entry("fails, as usual", style="bad")
     if None in results:
         return NOT_CHECKED
-    return Entry("passes", 0) if results == {True} else UNKNOWN
+    return PASSES if results == {True} else UNKNOWN
 
 
 def leader_groups(designs: Sequence[Design]) -> Iterator[Group]:
@@ -203,16 +203,14 @@ def worst_run_groups(cells: Sequence[BlockCell], designs: Sequence[Design]) -> I
     """A column with entries such as `64 records lost, 900 failed`. In a narrow block they are remarks."""
     texts = [", ".join(_of_worst_run(cell, design)) for cell, design in zip(cells, designs, strict=True)]
     if any(texts):
-        group = single_column("worst_run", "worst run", (Entry(text) if text else BLANK for text in texts))
-        remarks = (Remark(index, f"{text} in the worst run") for index, text in enumerate(texts) if text)
-        yield group._replace(narrower=group._replace(columns=(), remarks=tuple(remarks)))
+        yield text_column("worst_run", "worst run", texts, in_remark="in the worst run")
 
 
 def _of_worst_run(cell: BlockCell, design: Design) -> Iterator[str]:
     """The worst losses, failures and outage of any run, each only if it is far worse than the median."""
     for loss in worst_losses(cell.design_cell.grave_topics if cell.design_cell else ()):
         yield grave_text(loss.harm)
-    counts = [count for run in design.runs if (count := run.tally("failed", run.users).hits)]
+    counts = design.counts("failed", design.users)
     if counts and max(counts) >= WORST_FAILURES_FACTOR * median(counts) + FEW:
         yield f"{max(counts):,} failed"
     if gap := design.cell.worst_gap:

@@ -5,6 +5,7 @@ Of several seeds, an entry is the median of those that have any, as in a cell.
 
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
+from itertools import combinations
 from math import isclose
 from statistics import median
 
@@ -18,14 +19,7 @@ from splitbrain.experiments.results.periods.unanswered import ALIKE_NS
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.views.blocks.block import ZERO, Entry, Group, count_entry
-from splitbrain.experiments.views.blocks.by_users import (
-    Design,
-    are_all_alike,
-    clients_and_deliveries,
-    column_of,
-    split,
-    users_of,
-)
+from splitbrain.experiments.views.blocks.by_users import Design, clients_and_deliveries, column_of, split, users_of
 
 NO_ANSWERS = "no_answers"
 ALIKE_SHARE = 0.2  # users share a column if their times without answers differ by at most this share of the longer
@@ -37,21 +31,23 @@ def failed_groups(designs: Sequence[Design], *, is_split: bool) -> Iterator[Grou
     Beside an outage the first stands even if it is 0, which shows that all requests waited for the outage's end.
     """
     clients, deliveries = clients_and_deliveries(users_of(designs))
-    has_outage = any(run.gap(clients) or run.short_outages_ms(clients) for design in designs for run in design.runs)
     has_failed_deliveries = _occurs("failed", designs, deliveries)
-    if has_outage or has_failed_deliveries or _occurs("failed", designs, clients):
+    if _has_outage(designs, clients) or has_failed_deliveries or _occurs("failed", designs, clients):
         title = "failed requests" if has_failed_deliveries else "failed"
         yield _counts(Group(FAILED, title, ()), "failed", designs, clients, is_split=is_split)
     if has_failed_deliveries:
-        yield _counts(
-            Group("failed_deliveries", "failed deliveries", ()), "failed", designs, deliveries, is_split=False
-        )
+        column = column_of(designs, deliveries, partial(_count_entry, "failed"))
+        yield Group("failed_deliveries", "failed deliveries", (column,))
     if _occurs("refused", designs, clients):
         yield _counts(Group("refused", "refused", ()), "refused", designs, clients, is_split=is_split)
 
 
 def _occurs(kind: Counted, designs: Sequence[Design], users: Collection[UserGroup]) -> bool:
-    return any(run.tally(kind, users).hits for design in designs for run in design.runs)
+    return any(design.counts(kind, users) for design in designs)
+
+
+def _has_outage(designs: Sequence[Design], users: Collection[UserGroup]) -> bool:
+    return any(run.gap(users) or run.short_outages_ms(users) for design in designs for run in design.runs)
 
 
 def _counts(
@@ -69,7 +65,7 @@ def _counts(
 
 
 def _count_entry(kind: Counted, design: Design, users: Collection[UserGroup]) -> Entry:
-    counts = [count for run in design.runs if (count := run.tally(kind, users).hits)]
+    counts = design.counts(kind, users)
     if not counts:
         return ZERO
     return count_entry(median_count(counts)).in_runs(len(counts), len(design.runs))
@@ -78,7 +74,7 @@ def _count_entry(kind: Counted, design: Design, users: Collection[UserGroup]) ->
 def outage_groups(designs: Sequence[Design]) -> Iterator[Group]:
     """The time without answers."""
     users = users_of(designs)
-    if any(run.gap(users) or run.short_outages_ms(users) for design in designs for run in design.runs):
+    if _has_outage(designs, users):
         yield split(Group(NO_ANSWERS, "no answers", ()), designs, users, _outage_entry, _have_like_outages)
 
 
@@ -120,6 +116,7 @@ def _outage_entry(design: Design, users: Collection[UserGroup]) -> Entry:
         text += f" ({since_begin} {'so far' if goes_on else 'in all'})"
     elif longest != length:
         text += f" (longest {longest})"
-    if not are_all_alike(design, users, _have_like_outages):
+    # Users differ only in a column for all who call one function, if there were too many sets of them.
+    if not all(_have_like_outages(design, *pair) for pair in combinations(design.users.intersection(users), 2)):
         text += " for some"
     return Entry(text, length_ms).in_runs(len(gaps), len(design.runs))

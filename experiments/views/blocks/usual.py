@@ -104,4 +104,4 @@ def _throughput_groups(designs: Sequence[Impact]) -> Iterator[Group]:
 
 
 def _rate_entry(rate_ops_s: float | None) -> Entry:
-    return BLANK if rate_ops_s is None else Entry(amount_text(rate_ops_s or 0, "ops/s"), rate_ops_s)
+    return BLANK if rate_ops_s is None else Entry(amount_text(rate_ops_s, "ops/s"), rate_ops_s)

@@ -4,6 +4,7 @@ Such a harm has no column, so without this line a reader could think that it was
 """
 
 from collections.abc import Iterator, Sequence
+from itertools import chain
 
 from splitbrain.experiments.results.overview.readings import ANSWERED, STALE
 from splitbrain.experiments.results.store.harms import Topic
@@ -20,22 +21,18 @@ TITLES: dict[Topic, str] = {
 
 def absent_harms_line(all_harms: Sequence[DesignHarms]) -> str:
     """`in every run: no time without answers, no stale read`; empty if each harm occurs, or if some runs can't tell."""
-    cells = [cell for harms in all_harms for row in harms.table.all_rows for cell in row.cells]
-    runs = [run for harms in all_harms for row in harms.rows for case in row.cases for run in case.runs]
-    is_in_doubt = any(statement.aspect == "unknown" for cell in cells for statement in cell.statements)
-    if is_in_doubt or any(run.impact.machine_late for run in runs):
+    runs = [run for harms in all_harms for row in harms.rows for run in row.case_runs]
+    if any(run.impact.machine_late or ANSWERED not in run.summary.metrics for run in runs):
         return ""
     occurring: set[Topic] = set()
-    for harms in all_harms:
-        for row in harms.table.all_rows:
-            for cell in row.cells:
-                occurring.update(_topics_of(cell, is_usual=row.is_usual))
-    metrics = [summary.metrics for _, summary in runs]
-    if not all(ANSWERED in of_run for of_run in metrics):
-        return ""
-    if any(of_run[ANSWERED] < 1 for of_run in metrics):
+    for row in chain.from_iterable(harms.table.all_rows for harms in all_harms):
+        for cell in row.cells:
+            if any(statement.aspect == "unknown" for statement in cell.statements):
+                return ""
+            occurring.update(_topics_of(cell, is_usual=row.is_usual))
+    if any(run.summary.metrics[ANSWERED] < 1 for run in runs):
         occurring.add("failed")
-    if any(of_run.get(STALE) != 0 for of_run in metrics):  # a run without the metric may have had stale reads
+    if any(run.summary.metrics.get(STALE) != 0 for run in runs):  # one without the metric may have had stale reads
         occurring.add("stale")
     titles = [title for topic, title in TITLES.items() if topic not in occurring]
     return f"in every run: {', '.join(titles)}" if titles else ""

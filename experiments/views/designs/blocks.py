@@ -11,13 +11,11 @@ from splitbrain.experiments.results.store.derived import remembered_of_summaries
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.results.survival.fault_variants import as_scenario
 from splitbrain.experiments.views.blocks.block import Block, Remark
-from splitbrain.experiments.views.blocks.builder import block_of, released_block
-from splitbrain.experiments.views.blocks.worst_places import worst_place_block
+from splitbrain.experiments.views.blocks.builder import block_of, released_block, worst_place_block
 from splitbrain.experiments.views.overview.heads import first_leaders
 from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.scenarios.table import harm_table
-from splitbrain.experiments.views.tables.summary import with_summary
 from splitbrain.experiments.views.tables.table import HarmRow, HarmTable
 
 T = TypeVar("T")
@@ -41,7 +39,7 @@ class DesignHarms(NamedTuple):
 def remembered_blocks(table: DesignTable, name: str, kind: Any, count: Callable[[], T]) -> T:
     """What `count` makes of a table's blocks, from the store's cache if that has it. `kind` is its type."""
     rows = [(row.title, row.letter, row.label, row.point, [len(case.runs) for case in row.cases]) for row in table.rows]
-    runs = [run for row in table.rows for run in _runs_of(row)]
+    runs = [run for row in table.rows for run in row.case_runs]
     return remembered_of_summaries(runs, ("blocks", name, table.short_names, rows), kind, count)
 
 
@@ -64,12 +62,8 @@ def _design_harms(
     all_harms = []
     for (_, has_failures), indexes in indexes_by_table.items():
         rows = [table.rows[index] for index in indexes]
-        runs_by_letter = {row.letter: _runs_of(row) for row in rows}
-        harms = _of_scenarios(runs_by_letter) if has_failures else of_schedules(runs_by_letter)
-        named = harms._replace(designs=tuple(names[index] for index in indexes))
-        if named.lag:  # that line names the designs
-            named = with_summary(named, [run for runs in runs_by_letter.values() for run in runs])
-        all_harms.append(DesignHarms(rows, corner, named))
+        designs = {names[index]: table.rows[index].case_runs for index in indexes}
+        all_harms.append(DesignHarms(rows, corner, _of_scenarios(designs) if has_failures else of_schedules(designs)))
     return all_harms
 
 
@@ -81,10 +75,6 @@ def _of_scenarios(designs: Mapping[str, Sequence[Run]]) -> HarmTable:
     return harm_table(table_of(with_scenarios), with_measures=True)
 
 
-def _runs_of(row: DesignRow) -> list[Run]:
-    return [run for case in row.cases for run in case.runs]
-
-
 def released_blocks(harms: DesignHarms) -> list[Block]:
     """A block with the columns that scripts know for each row of the table."""
     return _completed([released_block(row, harms.table) for row in _rows_with_blocks(harms.table)], harms)
@@ -94,11 +84,8 @@ def shown_blocks(harms: DesignHarms) -> list[Block]:
     """A block for each row of the table, or if those are too many, one for each failure at its worst places."""
     if not harms.has_many_places:
         return _completed([block_of(row, harms.table) for row in _rows_with_blocks(harms.table)], harms)
-    blocks = []
-    for _, of_failure in groupby(_rows_with_blocks(harms.table), key=lambda row: (row.names, row.titles)):
-        rows = list(of_failure)
-        blocks.append(worst_place_block(rows, harms.table) if len(rows) > 1 else block_of(rows[0], harms.table))
-    return _completed(blocks, harms)
+    by_failure = groupby(_rows_with_blocks(harms.table), key=lambda row: (row.names, row.titles))
+    return _completed([worst_place_block(list(rows), harms.table) for _, rows in by_failure], harms)
 
 
 def _rows_with_blocks(table: HarmTable) -> list[HarmRow]:
@@ -113,18 +100,14 @@ def _completed(blocks: Sequence[Block], harms: DesignHarms) -> list[Block]:
     variants = tuple(row.label for row in harms.rows)
     completed: list[Block] = []
     for block in blocks:
-        if not completed:
-            block = block._replace(remarks=(*block.remarks, *_first_leaders(harms.rows)))
-        completed.append(
-            block._replace(
-                title=f"{point}: {block.title}" if point else block.title, corner=harms.corner, variants=variants
-            )
-        )
+        title = f"{point}: {block.title}" if point else block.title
+        remarks = block.remarks if completed else (*block.remarks, *_first_leaders(harms.rows))
+        completed.append(block._replace(title=title, remarks=remarks, corner=harms.corner, variants=variants))
     return completed
 
 
 def _first_leaders(rows: Sequence[DesignRow]) -> Iterator[Remark]:
     """Remarks such as `first leader in eu`, since a region's latency depends on whether it has the leader."""
-    for index, regions in enumerate(first_leaders(list(map(_runs_of, rows)))):
+    for index, regions in enumerate(first_leaders([row.case_runs for row in rows])):
         if regions:
             yield Remark(index, f"first leader in {regions}")

@@ -17,8 +17,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.designs.best import favours_fewer_answers, with_best
-from splitbrain.experiments.compare.designs.columns import metric_column, runs_in
-from splitbrain.experiments.compare.designs.rows import BASELINE_OUTCOME, DesignRow
+from splitbrain.experiments.compare.designs.columns import metric_column
+from splitbrain.experiments.compare.designs.rows import BASELINE_OUTCOME, DesignRow, runs_in
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, DesignColumn
 from splitbrain.experiments.compare.metrics.rows import metric_names
@@ -83,8 +83,9 @@ def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
     """
     # `shown` wins over `columns`, so that people sort by what they see. Under scenarios both have a p99: in `shown` it
     # is the one without a fault, and in `columns` the worst one.
-    of_table = [*map(_of_column, (*table.shown, *table.columns)), *_of_settings(table), *_of_results(table)]
-    of_table += _of_list_command(table.rows)
+    of_table = [_of_column(column) for column in (*table.shown, *table.columns)]
+    of_table += [_of_setting(setting.path, setting.title, setting.values) for setting in table.settings]
+    of_table += [*_of_results(table), *_of_list_command(table.rows)]
     criteria: dict[str, Criterion] = {}
     for criterion in of_table:
         criteria.setdefault(criterion.name, criterion)
@@ -141,11 +142,6 @@ def _of_column(column: DesignColumn) -> Criterion:
         favours_fewer_answers=favours_fewer_answers(column),
         column=column,
     )
-
-
-def _of_settings(table: DesignTable) -> Iterator[Criterion]:
-    for setting in table.settings:
-        yield _of_setting(setting.path, setting.title, setting.values)
 
 
 def _of_setting(path: str, title: str, texts: Sequence[str]) -> Criterion:

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from rich.text import Text
 
+from splitbrain.experiments.compare.designs.rows import has_scenarios
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.views.blocks.block import Block
 from splitbrain.experiments.views.blocks.lines import block_lines
@@ -94,7 +95,7 @@ def drawn_table(table: DesignTable) -> Block:
     table = table.with_tags()
     if not _has_steps(table):
         return _with_calm_columns(table, _counted(table).blocks)
-    return whole_runs(table, ALL_SCENARIOS if any(row.has_failures for row in table.rows) else WHOLE_RUNS)
+    return whole_runs(table, ALL_SCENARIOS if has_scenarios(table.rows) else WHOLE_RUNS)
 
 
 def _counted(table: DesignTable) -> _Counted:
@@ -116,7 +117,7 @@ def _has_steps(table: DesignTable) -> bool:
     """Whether there is more to show than one block without a fault."""
     if any(row.has_failures or row.point for row in table.rows):
         return True
-    runs = (run for row in table.rows for case in row.cases for run in case.runs)
+    runs = (run for row in table.rows for run in row.case_runs)
     return any(run.impact.disturbed_from_ms is not None or run.summary.untested_steps for run in runs)
 
 

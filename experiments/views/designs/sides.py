@@ -10,9 +10,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.answer.clauses import NO_VALUE
 from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.answer.findings import (
-    findings_of,
-)
+from splitbrain.experiments.compare.answer.findings import findings_of
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.main_findings import halves
 from splitbrain.experiments.compare.answer.outcome import verdicts_of

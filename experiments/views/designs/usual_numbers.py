@@ -3,12 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.compare.answer.findings import (
-    is_shown_as_range,
-    judged_texts,
-    judged_title,
-    metric_texts,
-)
+from splitbrain.experiments.compare.answer.findings import is_shown_as_range, judged_texts, judged_title, metric_texts
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.compare.designs import time_served
 from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
@@ -22,6 +17,7 @@ from splitbrain.experiments.measure.over_seeds import OverSeeds, bounded
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL, as_in_cells
 from splitbrain.experiments.results.overview.results import TWO_LEADERS
+from splitbrain.experiments.results.store import StoredRun
 
 Texts: TypeAlias = Mapping[str, str]  # the text of each side, by its letter
 
@@ -53,7 +49,7 @@ def usual_numbers(
     rows = []
     if served := _time_served_row(part):
         rows.append(served._replace(title=served.title + where))
-        replaced = time_served.replaced_metrics(run for pair in part.matched.values() for run in (*pair.a, *pair.b))
+        replaced = time_served.replaced_metrics(_matched_runs(part))
         metric_names = [name for name in metric_names if name not in replaced]
     if adds_named:
         metric_names += part.named
@@ -84,11 +80,10 @@ def _usual_metrics(part: Comparison) -> list[str]:
     """The metrics that get a row if users are judged. Those that are mostly 0 get one only if a side has more."""
     if not part.matched:
         return []
-    names = list(USUAL)
-    if not _occurs(part, ELECTIONS):
-        names.remove(ELECTIONS)
-    names += [name for name in (STALE, TWO_LEADERS) if _occurs(part, name)]
-    return as_in_cells(names, (run.summary for sides in part.matched.values() for run in (*sides.a, *sides.b)))
+    occurring = {row.name for row in part.metrics if row.a or row.b}
+    names = [name for name in USUAL if name != ELECTIONS or name in occurring]
+    names += [name for name in (STALE, TWO_LEADERS) if name in occurring]
+    return as_in_cells(names, (run.summary for run in _matched_runs(part)))
 
 
 def _time_served_row(part: Comparison) -> NumberRow | None:
@@ -100,17 +95,10 @@ def _time_served_row(part: Comparison) -> NumberRow | None:
     return NumberRow(SERVED.title, time_served.TITLE, known_texts) if known_texts else None
 
 
-def _occurs(part: Comparison, metric: str) -> bool:
-    return any(row.name == metric and (row.a or row.b) for row in part.metrics)
-
-
 def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> NumberRow | None:
     """Both sides' values of a metric, the second with its change: `72 ms`, `90 ms (+25.0%)`. None if it has none."""
     row = next((row for row in part.metrics if row.name == name), None)
-    if row is None:
-        return None
-    texts = metric_texts(part, row)
-    if not texts:
+    if row is None or not (texts := metric_texts(part, row)):
         return None
     change_text = _change_text(row) if texts.get(row.of) != texts.get(BASELINE) and change(row) else ""
     for letter, spread in ((BASELINE, row.spread_a), (row.of, row.spread_b)):
@@ -145,12 +133,12 @@ def _change_text(row: MetricRow) -> str:
     return "" if row.word == "no detectable change" else f"{change(row)}, may be chance"
 
 
+def _matched_runs(part: Comparison) -> list[StoredRun]:
+    return [run for pair in part.matched.values() for run in (*pair.a, *pair.b)]
+
+
 def _has_refusals(part: Comparison) -> bool:
-    for pair in part.matched.values():
-        for run in (*pair.a, *pair.b):
-            if run.summary and run.summary.effects and run.summary.effects.refused:
-                return True
-    return False
+    return any(run.summary and run.summary.effects and run.summary.effects.refused for run in _matched_runs(part))
 
 
 def _rows_of_checks(part: Comparison, *, has_cells: bool) -> Iterator[NumberRow]:

@@ -26,7 +26,6 @@ OUTCOME = "outcome"
 WORST_SEED = "worst seed"
 OUTCOME_TEXTS = {"trade": "trade-off"}  # where screens have another word than the JSON
 RUNS_KEPT = "runs kept"
-PASSES = Entry("passes", 0)
 OUTCOME_STYLES: Mapping[str, Style] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
 # For a group of the block without a fault, the table's column that shows the same thing. Both are given by name.
 COUNTERPARTS = {USUAL_LATENCY: P50, USUAL_THROUGHPUT: THROUGHPUT, failures.NO_ANSWERS: NO_ANSWERS, STALE_READS: STALE}
@@ -145,18 +144,9 @@ def _with_calm(of_table: Sequence[Group], of_calm: Sequence[Group], *, named: Co
 
 def _results(table: DesignTable, kind: str) -> Iterator[Group]:
     """The group of the checks that some run does not pass, or of such expectations. `kind` says which."""
-    columns = [_column_in_group(column) for column in table.shown if column.kind == kind]
-    if not columns:
-        return
-    group = results_group(kind, columns)
-    if group.narrower:
-        # Its one column sums up all results. A row that has none of the shown ones, but passes its own, passes.
-        (worst,) = group.narrower.columns
-        entries = []
-        for entry, row in zip(worst.entries, table.rows, strict=True):
-            entries.append(PASSES if entry == BLANK and _all_pass(row, kind) else entry)
-        group = group._replace(narrower=group.narrower._replace(columns=(worst._replace(entries=tuple(entries)),)))
-    yield group
+    if columns := [_column_in_group(column) for column in table.shown if column.kind == kind]:
+        passing = [index for index, row in enumerate(table.rows) if _all_pass(row, kind)]
+        yield results_group(kind, columns, passing=passing)
 
 
 def _all_pass(row: DesignRow, kind: str) -> bool:

@@ -7,10 +7,9 @@ from support.stores.made_periods import USERS, Fault, Hit, cut, failed, made, sc
 
 from splitbrain.experiments.results.store.harms import DELIVERY, LateTime
 from splitbrain.experiments.results.store.summary import Effects, StepRecord
-from splitbrain.experiments.views.blocks.builder import block_of
+from splitbrain.experiments.views.blocks.builder import block_of, worst_place_block
 from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.blocks.markdown import block_markdown
-from splitbrain.experiments.views.blocks.worst_places import worst_place_block
 
 SIZES = (2, 4.5, 1, 3, 4)  # the first, last, smallest, largest and the median of 3 all differ
 CLOSED = {"closed_loops": frozenset(["shop"])}

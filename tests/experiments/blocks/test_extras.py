@@ -6,10 +6,8 @@ from support.stores.made_periods import cut, failed, scenarios_of
 
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.views.blocks.block import BLANK, Block, Column, Entry, Group, Remark, single_column
-from splitbrain.experiments.views.blocks.builder import block_of
-from splitbrain.experiments.views.blocks.commands import with_outcomes
+from splitbrain.experiments.views.blocks.builder import block_of, with_outcomes, worst_place_block
 from splitbrain.experiments.views.blocks.markdown import block_markdown
-from splitbrain.experiments.views.blocks.worst_places import worst_place_block
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell
 
 DONE, REFUSED = Statement("done after 2 s", "done"), Statement("refused: busy", "undone")

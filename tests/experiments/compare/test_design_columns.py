@@ -50,7 +50,7 @@ def row(letter, design):
         runs = [Run(made.plan, made.summary) for made in stored_runs]
         cases.append(Case(failure, failure == "calm", runs, at_the_end(runs), is_of_failure=len(by_failure) > 1))
     all_runs = [made for stored_runs in by_failure.values() for made in stored_runs]
-    return DesignRow(letter, letter, letter, (), "", all_runs, cases, None, (), is_spared=False)
+    return DesignRow(letter, letter, letter, "", all_runs, cases, None, (), is_spared=False)
 
 
 def column(name, *designs, requested=()):

@@ -74,7 +74,7 @@ def at_places(place_count, point=""):
     rows.append(mild._replace(titles=("cut",), names=("cut",)))
     made = stored(cluster=replace(PLAN.cluster, regions=("eu-west-1", "us-east-1")), first_leader="us-east-1")
     case = Case("kill", is_calm=False, runs=[Run(made.plan, made.summary)], at_the_end=None)
-    row = DesignRow("a", "a", "a", (), point, [made], [case], None, (), is_spared=False)
+    row = DesignRow("a", "a", "a", point, [made], [case], None, (), is_spared=False)
     return DesignHarms([row], "nodes", harms._replace(rows=tuple(rows)))
 
 

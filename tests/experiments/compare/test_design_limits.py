@@ -32,7 +32,7 @@ STORED = stored()
 
 
 def row(title="a", **fields):
-    return DesignRow(title, title, title, (), "", (STORED,), (), None, (), is_spared=False)._replace(**fields)
+    return DesignRow(title, title, title, "", (STORED,), (), None, (), is_spared=False)._replace(**fields)
 
 
 def verdict(outcome, *unearned):

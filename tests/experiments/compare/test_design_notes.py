@@ -30,7 +30,7 @@ def case(*harms, metrics=None, valid=True, **impact):
 
 def row(title, *cases, seeds=(1, 2), checks=None, **fields):
     runs = [stored(seed, verdicts=checks or {}) for seed in seeds]
-    plain = DesignRow(title, title, title, (), "", runs, cases or [case()], None, (), is_spared=False)
+    plain = DesignRow(title, title, title, "", runs, cases or [case()], None, (), is_spared=False)
     return plain._replace(**fields)
 
 

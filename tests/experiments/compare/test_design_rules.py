@@ -24,7 +24,7 @@ from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 
 def worst(values_by_failure, better="lower"):
     cases = [Case(failure, failure == "calm", (), ()) for failure in values_by_failure]
-    row = DesignRow("a", "a", "a", (), "", (), cases, None, (), is_spared=False)
+    row = DesignRow("a", "a", "a", "", (), cases, None, (), is_spared=False)
     column = worst_case_column(
         "", "", [row], lambda case: values_by_failure[case.failure], better=better, metric="latency_p50_ms"
     )
