@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.over_seeds import UNDER
 from splitbrain.experiments.results.harms.cells.user_names import requests_text, short_regions
-from splitbrain.experiments.results.store.harms import DELIVERY, Harm, Impact
+from splitbrain.experiments.results.store.harms import DELIVERY, Harm
 from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import time_range_text, time_text
@@ -222,24 +222,3 @@ def untested_note(steps: Sequence[StepRecord]) -> str:
             text += f" (and {counted(len(others), 'more step')})"
         texts.append(text)
     return short_lists(". Also, ".join(texts))
-
-
-def usual_users_by_name(impact: Impact) -> dict[str, list[UserGroup]]:
-    """The groups with a usual latency, by their workload if the run has several, or else by their function."""
-    has_several_workloads = _has_several_workloads(impact)
-    users_by_name: dict[str, list[UserGroup]] = {}
-    for group, _ in impact.usual_waits_ms:
-        is_named_by_workload = has_several_workloads and group.function != DELIVERY
-        name = group.workload if is_named_by_workload else requests_text(group.function)
-        users_by_name.setdefault(name, []).append(group)
-    return users_by_name
-
-
-def usual_range_text(impact: Impact, users: Collection[UserGroup]) -> str:
-    """The `range_text` of some users' usual latencies."""
-    waits_ms = [wait_ms for group, wait_ms in impact.usual_waits_ms if group in users]
-    return range_text(waits_ms, has_lag=impact.is_lagging(users))
-
-
-def _has_several_workloads(impact: Impact) -> bool:
-    return len({group.workload for group in impact.users}) > 1
