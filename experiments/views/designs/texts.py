@@ -1,7 +1,6 @@
 """The plain texts around the tables of harms, which the terminal, Markdown and the page lay out."""
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison
@@ -14,13 +13,6 @@ from splitbrain.experiments.results.overview.cell import VariantCell
 
 MOST_SETTINGS = 2  # if more differ, only the first word of their paths is named: `cluster` for `cluster.fsync`
 LONGEST_VALUES = 40  # characters of all sides' values of a setting; if they are longer, only its path is named
-
-
-class Line(NamedTuple):
-    """A row of the table of users. A heading has no cells."""
-
-    title: str
-    cells: tuple[VariantCell, ...] = ()
 
 
 def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
@@ -75,9 +67,8 @@ def _edited_files(comparison: Comparison) -> list[str]:
     return [setting.title for setting in comparison.names.settings if setting.path.startswith(CODE)]
 
 
-def lines_of(section: Section) -> Iterator[Line]:
-    """A section of the table of users: its heading, then its rows."""
-    yield Line(section.title)
+def lines_of(section: Section) -> Iterator[tuple[str, list[VariantCell]]]:
+    """The title and the cells of each row in a section of the table of users."""
     text = section.measure.text
     for row in section.rows:
         cells = []
@@ -88,4 +79,4 @@ def lines_of(section: Section) -> Iterator[Line]:
                 cells.append(VariantCell(spread.median_text(text), spread.short_spread_text(text), mark))
             else:
                 cells.append(VariantCell("-"))
-        yield Line(row.title, tuple(cells))
+        yield row.title, cells

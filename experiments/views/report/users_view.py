@@ -69,10 +69,9 @@ def _legend(part: Comparison, sections: Sequence[Section]) -> Iterator[str]:
 
 
 def _rows(section: Section) -> Iterator[Markup]:
-    heading, *lines = lines_of(section)
-    yield h("tr", h("th", heading.title, scope="rowgroup", colspan=1 + len(lines[0].cells)))
-    for line in lines:
-        yield h("tr", h("th", line.title, scope="row", cls="inner"), [_cell(cell) for cell in line.cells])
+    yield h("tr", h("th", section.title, scope="rowgroup", colspan=1 + len(section.rows[0].spreads)))
+    for title, cells in lines_of(section):
+        yield h("tr", h("th", title, scope="row", cls="inner"), [_cell(cell) for cell in cells])
 
 
 def _cell(cell: VariantCell) -> Markup:

@@ -45,9 +45,9 @@ def _print_users(out: Console, part: Comparison) -> None:
         return
     table = TextTable(part.point_title or "by users", *(side.title for side in part.sides))
     for section in part.users:
+        table.add_row(Padding(Text(section.title), 0))
         for title, cells in lines_of(section):
-            indent = 2 if cells else 0  # a line without cells is the section's heading
-            table.add_row(Padding(Text(title), (0, 0, 0, indent)), *map(_marked_text, cells))
+            table.add_row(Padding(Text(title), (0, 0, 0, 2)), *map(_marked_text, cells))
     out.print()
     out.print(table)
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.designs.texts import facts, lines_of
 from splitbrain.experiments.views.tables.markdown import MEANING as MEANING
-from splitbrain.experiments.views.tables.markdown import escaped, markdown_lines
+from splitbrain.experiments.views.tables.markdown import escaped, markdown_lines, table_row
 
 DIFFERENCES_SHOWN = 10
 BOLD = ("worse", "better", "changed")
@@ -74,11 +74,9 @@ def _users(part: Comparison) -> Iterator[str]:
     yield ""
     yield from _head(part.point_title, *(side.title for side in part.sides))
     for section in part.users:
+        yield table_row((section.title, *("" for _ in part.sides)))
         for title, cells in lines_of(section):
-            if cells:
-                texts = [f"&emsp;{escaped(title)}", *map(_cell, cells)]
-            else:  # the section's heading
-                texts = [escaped(title), *("" for _ in part.sides)]
+            texts = [f"&emsp;{escaped(title)}", *map(_cell, cells)]
             yield f"| {' | '.join(texts)} |"
 
 
