@@ -4,6 +4,7 @@ import math
 import re
 import time
 from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
 from hashlib import blake2b
 from html import escape
 from itertools import count
@@ -168,7 +169,4 @@ def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns:
 
 
 def _iso(time_ms: int) -> str:
-    import datetime
-
-    moment = datetime.datetime.fromtimestamp(time_ms / 1000, datetime.UTC)
-    return moment.strftime("%Y-%m-%dT%H:%M:%S.") + f"{time_ms % 1000:03d}Z"
+    return datetime.fromtimestamp(time_ms / 1000, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -96,24 +96,30 @@ def answered_share(count: Callable[[str], str]) -> str:
     return f"({count('splitbrain_operation_latency_seconds_count')} or 0 * {unsent}) / {due}"
 
 
-def _quantile(share: str) -> Query:
-    buckets = f"sum by (run, le) {per_second(BUCKET_SERIES)}"
-    return Query(f"histogram_quantile({share}, {buckets})", f"{{{{run}}}} p{share[2:]}")
+def _quantile(share: str) -> tuple[str, str]:
+    return f"histogram_quantile({share}, sum by (run, le) {per_second(BUCKET_SERIES)})", f"p{share[2:]}"
 
 
-def _gauge(
-    title: str,
-    family: str,
-    legend: str,
-    *,
-    shown: Callable[[Plan], bool],
-    labels: str = RUN,
-    states: tuple[State, ...] = (),
+def _graph(
+    title: str, unit: str, family: str, *curves: tuple[str, str], shown: Callable[[Plan], bool] = lambda _: True
 ) -> Panel:
-    """A panel of one gauge; with states, a state timeline."""
-    query = Query(latest(f"{family}{{{labels}}}"), f"{{{{run}}}} {legend}")
-    kind = "state-timeline" if states else "timeseries"
-    return Panel(title, "short", (query,), kind=kind, shown=shown, states=states, family=family)
+    """A panel over time. Each curve is an expression, and what its legend says after the run."""
+    queries = tuple(Query(expression, f"{{{{run}}}} {legend}") for expression, legend in curves)
+    return Panel(title, unit, queries, shown=shown, family=family)
+
+
+def _gauge(title: str, family: str, legend: str, *, shown: Callable[[Plan], bool], labels: str = RUN) -> Panel:
+    return _graph(title, "short", family, (latest(f"{family}{{{labels}}}"), legend), shown=shown)
+
+
+def _node_gauge(
+    title: str, family: str, *, shown: Callable[[Plan], bool] = lambda _: True, labels: str = NODE
+) -> Panel:
+    return _gauge(title, family, "{{node}}", shown=shown, labels=labels)
+
+
+def _timeline(gauge: Panel, *states: State) -> Panel:
+    return gauge._replace(kind="state-timeline", states=states)
 
 
 _USERS = "{{run}} {{workload}} {{op}} {{region}}"
@@ -135,119 +141,85 @@ def _final_class(title: str, name: str, meaning: str) -> Panel:
 
 
 _GROUP = "{{service}} {{replica_group}}"
+_OPERATIONS = "splitbrain_operations"
+_REQUEST_LATENCY = "splitbrain_request_latency_seconds"
+_CPU_SHARE = (
+    f"{latest(f'splitbrain_node_cpu_busy_seconds_total{{{NODE}}}')} / on (run) group_left () "
+    f"max by (run) {latest(ELAPSED)}"
+)
 
 PANELS: tuple[Panel, ...] = (
-    Panel(
-        "Throughput by outcome",
-        "ops",
-        (Query(_rate("splitbrain_operations_total", "outcome"), "{{run}} {{outcome}}"),),
-        family="splitbrain_operations",
-    ),
-    Panel(
-        "Latency",
-        "s",
-        (_quantile("0.50"), _quantile("0.90"), _quantile("0.99")),
-        family="splitbrain_operation_latency_seconds",
-    ),
+    _graph("Throughput by outcome", "ops", _OPERATIONS, (_rate(f"{_OPERATIONS}_total", "outcome"), "{{outcome}}")),
+    _graph("Latency", "s", "splitbrain_operation_latency_seconds", *map(_quantile, ("0.50", "0.90", "0.99"))),
     _live_class("Failed requests", "failed", "No answer, or an error. A closed loop that waits has a gap."),
     _live_class("Refused requests", "refused", "A service answered with a refusal."),
     _final_class("Stale reads", "stale", "The answer lacked an acknowledged write."),
     _final_class("Slow requests", "slow", "The answer was late, or part of a slowdown."),
-    Panel(
+    _graph(
         "Availability by region",
         "percentunit",
-        (Query(answered_share(lambda counter: _rate(counter, "region")), "{{run}} {{region}}"),),
-        family="splitbrain_operations",
+        _OPERATIONS,
+        (answered_share(lambda counter: _rate(counter, "region")), "{{region}}"),
     ),
-    Panel(
+    _graph(
         "Throughput by operation and region",
         "ops",
-        (Query(_rate("splitbrain_operations_total", "op, region"), "{{run}} {{op}} {{region}}"),),
-        family="splitbrain_operations",
+        _OPERATIONS,
+        (_rate(f"{_OPERATIONS}_total", "op, region"), "{{op}} {{region}}"),
     ),
-    Panel(
+    _graph(
         "Requests by service and caller",
         "ops",
-        (Query(_rate("splitbrain_requests_total", "service, caller"), "{{run}} {{caller}} to {{service}}"),),
+        "splitbrain_requests",
+        (_rate("splitbrain_requests_total", "service, caller"), "{{caller}} to {{service}}"),
         shown=_has_services,
-        family="splitbrain_requests",
     ),
-    Panel(
+    _graph(
         "Latency by service, p99",
         "s",
-        (
-            Query(
-                f"histogram_quantile(0.99, {_rate('splitbrain_request_latency_seconds_bucket', 'service, le')})",
-                "{{run}} {{service}}",
-            ),
-        ),
+        _REQUEST_LATENCY,
+        (f"histogram_quantile(0.99, {_rate(f'{_REQUEST_LATENCY}_bucket', 'service, le')})", "{{service}}"),
         shown=_has_services,
-        family="splitbrain_request_latency_seconds",
     ),
     _gauge("Faults at work", "splitbrain_faults_active", "{{fault}}", shown=_has_chaos),
-    _gauge(
-        "Nodes",
-        "splitbrain_node_up",
-        "{{node}}",
-        shown=lambda _: True,
-        labels=NODE,
-        states=(State(1, "up", "green"), State(0, "down", "red")),
+    _timeline(_node_gauge("Nodes", "splitbrain_node_up"), State(1, "up", "green"), State(0, "down", "red")),
+    _timeline(
+        _node_gauge("Leaders", "splitbrain_node_role", shown=_emits(RoleChanged), labels=f'{NODE}, role="leader"'),
+        State(1, "leads", "blue"),
+        State(0, " ", "transparent"),
     ),
-    _gauge(
-        "Leaders",
-        "splitbrain_node_role",
-        "{{node}}",
-        shown=_emits(RoleChanged),
-        labels=f'{NODE}, role="leader"',
-        states=(State(1, "leads", "blue"), State(0, " ", "transparent")),
-    ),
-    _gauge("Terms", "splitbrain_node_term", "{{node}}", shown=_emits(RoleChanged), labels=NODE),
-    _gauge("Commit index", "splitbrain_node_commit_index", "{{node}}", shown=_emits(Committed), labels=NODE),
-    _gauge(
-        "Leaders: groups that each node leads",
-        "splitbrain_node_groups_led",
-        "{{node}}",
-        shown=_emits(RoleInGroup),
-        labels=NODE,
-    ),
-    Panel(
+    _node_gauge("Terms", "splitbrain_node_term", shown=_emits(RoleChanged)),
+    _node_gauge("Commit index", "splitbrain_node_commit_index", shown=_emits(Committed)),
+    _node_gauge("Leaders: groups that each node leads", "splitbrain_node_groups_led", shown=_emits(RoleInGroup)),
+    _graph(
         "Groups, and those with a leader",
         "short",
-        (
-            Query(latest(f"splitbrain_groups{{{RUN}}}"), "{{run}} {{service}} all so far"),
-            Query(latest(f"splitbrain_groups_led{{{RUN}}}"), "{{run}} {{service}} with a leader"),
-        ),
+        "splitbrain_groups",
+        (latest(f"splitbrain_groups{{{RUN}}}"), "{{service}} all so far"),
+        (latest(f"splitbrain_groups_led{{{RUN}}}"), "{{service}} with a leader"),
         shown=_emits(RoleInGroup),
-        family="splitbrain_groups",
     ),
     _gauge("Terms: the largest of all groups", "splitbrain_groups_term_max", "{{service}}", shown=_emits(RoleInGroup)),
-    _gauge(
-        f"Leaders by group ({_FIRST_GROUPS})",
-        "splitbrain_group_leaders",
-        _GROUP,
-        shown=_emits(RoleInGroup),
-        states=(State(1, "one", "blue"), State(0, "none", "red"), State(2, "two", "orange")),
+    _timeline(
+        _gauge(f"Leaders by group ({_FIRST_GROUPS})", "splitbrain_group_leaders", _GROUP, shown=_emits(RoleInGroup)),
+        State(1, "one", "blue"),
+        State(0, "none", "red"),
+        State(2, "two", "orange"),
     ),
     _gauge(f"Terms by group ({_FIRST_GROUPS})", "splitbrain_group_term", _GROUP, shown=_emits(RoleInGroup)),
     _gauge(f"Commit index by group ({_FIRST_GROUPS})", "splitbrain_group_commit_index", _GROUP, shown=_emits(InGroup)),
-    Panel(
+    _graph(
         "Share of the modelled CPU's time",
         "percentunit",
-        (
-            Query(
-                f"{latest(f'splitbrain_node_cpu_busy_seconds_total{{{NODE}}}')} / on (run) group_left () "
-                f"max by (run) {latest(ELAPSED)}",
-                "{{run}} {{node}}",
-            ),
-        ),
+        "splitbrain_node_cpu_busy_seconds",
+        (_CPU_SHARE, "{{node}}"),
         shown=_has_cpu,
-        family="splitbrain_node_cpu_busy_seconds",
     ),
-    Panel(
+    _graph(
         "Messages, all so far",
         "short",
-        (Query(latest(f"splitbrain_messages_total{{{RUN}}}"), "{{run}} {{fate}}"),),
-        family="splitbrain_messages",
+        "splitbrain_messages",
+        (latest(f"splitbrain_messages_total{{{RUN}}}"), "{{fate}}"),
     ),
     Panel("Runs", "short", (Query(last(f"splitbrain_run_info{{{RUN}}}", "[$__range]"), ""),), kind="table"),
 )

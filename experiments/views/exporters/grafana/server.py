@@ -6,6 +6,7 @@ its uid, and `dashboardUID` in annotations.
 
 import re
 from collections.abc import Callable
+from functools import partial
 from typing import Any, TypeVar
 from urllib.parse import urlencode, urljoin, urlsplit
 
@@ -147,14 +148,13 @@ class Grafana:
         for annotation in wanted:
             existing = present.get(_fault_tag(annotation["tags"]))
             if existing is None:
-                self._call("write an annotation", lambda: self._api.POST("/annotations", json=annotation))  # noqa: B023
+                self._call("write an annotation", partial(self._api.POST, "/annotations", json=annotation))
             elif not _same(existing, annotation):
                 changed = {key: annotation[key] for key in ("time", "timeEnd", "tags", "text")}
                 path = f"/annotations/{existing['id']}"
-                self._call("change an annotation", lambda: self._api.PATCH(path, json=changed))  # noqa: B023
+                self._call("change an annotation", partial(self._api.PATCH, path, json=changed))
         for stored in stale:
-            path = f"/annotations/{stored['id']}"
-            self._call("remove an annotation", lambda: self._api.DELETE(path))  # noqa: B023
+            self._call("remove an annotation", partial(self._api.DELETE, f"/annotations/{stored['id']}"))
 
     def _annotations(self, uid: str, run: str, *, limit: int) -> list[Fields]:
         query = urlencode([("dashboardUID", uid), ("tags", "splitbrain"), ("tags", f"run:{run}"), ("limit", limit)])
