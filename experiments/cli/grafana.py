@@ -21,7 +21,8 @@ from splitbrain.experiments.views.exporters.grafana.provisioning import write_da
 from splitbrain.experiments.views.exporters.grafana.selection import selected_source
 from splitbrain.experiments.views.exporters.grafana.server import Grafana, GrafanaError
 from splitbrain.experiments.views.exporters.grafana.sources import SourceOptions, choose_source
-from splitbrain.experiments.views.exporters.remote_write import Receiver, send_runs
+from splitbrain.experiments.views.exporters.receiver import Receiver
+from splitbrain.experiments.views.exporters.remote_write import send_runs
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
 

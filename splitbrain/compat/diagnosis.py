@@ -21,7 +21,7 @@ from splitbrain.experiments.tools.debug.diagnosis.message_log import Change, Mes
 from splitbrain.experiments.tools.debug.diagnosis.portions import CLIENTS, Breakdown, Notes, Standstills, WaitSite
 from splitbrain.experiments.tools.debug.diagnosis.why import explain
 from splitbrain.experiments.views.exporters.causes import Step
-from splitbrain.experiments.views.exporters.spans import Traced
+from splitbrain.experiments.views.exporters.paths import Traced
 
 TOLD = REPORTS
 NO_ANSWER = ("wait: timer retry", "wait: timer pause", "wait: timer deadline")

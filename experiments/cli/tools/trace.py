@@ -19,7 +19,8 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters import chrome_trace, otlp
 from splitbrain.experiments.views.exporters.entries import count_events, count_operations, outline
 from splitbrain.experiments.views.exporters.files import write_lines
-from splitbrain.experiments.views.exporters.spans import Span, TraceItem, check_recorded, trace_items
+from splitbrain.experiments.views.exporters.paths import Span
+from splitbrain.experiments.views.exporters.spans import TraceItem, check_recorded, trace_items
 from splitbrain.experiments.views.terminal.durations import option_ns
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, file_or_terminal, store_option

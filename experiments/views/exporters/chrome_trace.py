@@ -16,8 +16,9 @@ from typing import Any, TypeAlias
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord
-from splitbrain.experiments.views.exporters.causes import Message, Step, Sync
-from splitbrain.experiments.views.exporters.spans import Span, TraceItem
+from splitbrain.experiments.views.exporters.causes import Message, Step
+from splitbrain.experiments.views.exporters.paths import Span
+from splitbrain.experiments.views.exporters.spans import TraceItem
 
 FAULTS = 1  # pid of the process that shows faults; the pids of regions follow
 DISKS = 1_000_000  # threads of disks are numbered from here
@@ -75,7 +76,8 @@ def events(
                 flows += 1
                 yield from _flow(flows, sender, item.step, tracks=tracks)
         elif item.sync is not None:
-            yield _sync(item.sync, tracks)
+            node, start_ns, synced_ns = item.sync
+            yield {"name": "sync", "cat": "disk", **_lasting(start_ns, synced_ns), **tracks.of_disk(node)}
         elif item.lost is not None:
             yield _lost(item.lost, topology, tracks)
         elif item.traced is not None:
@@ -101,20 +103,16 @@ def micros(time_ns: int) -> float:
 
 def _slice(step: Step, tracks: Tracks) -> Fields:
     """The slice of a handler run: the modelled CPU time for its message, then the handler's real time."""
-    length_ns = max(LEAST_NS, step.end_ns - step.served_ns)
     args: Fields = {"step": step.number, "queued_us": micros(step.served_ns - step.arrived_ns)}
     if step.message is not None:
         args["bytes"] = step.message.bytes
-    category = "message" if step.message is not None else "timer"
-    return {
-        "name": step.kind,
-        "cat": category,
-        "ph": "X",
-        "ts": micros(step.served_ns),
-        "dur": micros(length_ns),
-        **tracks.of(step.node),
-        "args": args,
-    }
+    about = {"name": step.kind, "cat": "message" if step.message is not None else "timer"}
+    return {**about, **_lasting(step.served_ns, step.end_ns), **tracks.of(step.node), "args": args}
+
+
+def _lasting(start_ns: int, end_ns: int) -> Fields:
+    """The type, start and length of a slice."""
+    return {"ph": "X", "ts": micros(start_ns), "dur": micros(max(LEAST_NS, end_ns - start_ns))}
 
 
 def _flow(number: int, sender: Step, after: Step, *, tracks: Tracks) -> Iterator[Fields]:
@@ -122,12 +120,6 @@ def _flow(number: int, sender: Step, after: Step, *, tracks: Tracks) -> Iterator
     about = {"name": after.kind, "cat": "message", "id": number}
     yield {**about, "ph": "s", "ts": micros(sender.served_ns), **tracks.of(sender.node)}
     yield {**about, "ph": "f", "bp": "e", "ts": micros(after.served_ns), **tracks.of(after.node)}
-
-
-def _sync(sync: Sync, tracks: Tracks) -> Fields:
-    length_ns = max(LEAST_NS, sync.end_ns - sync.start_ns)
-    about = {"name": "sync", "cat": "disk", "ph": "X", "ts": micros(sync.start_ns), "dur": micros(length_ns)}
-    return {**about, **tracks.of_disk(sync.node)}
 
 
 def _lost(message: Message, topology: Topology, tracks: Tracks) -> Fields:

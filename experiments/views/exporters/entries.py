@@ -2,8 +2,6 @@
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from itertools import count
-from pathlib import Path
 from typing import Any
 
 import duckdb
@@ -46,9 +44,8 @@ def entries(
     tags = [str(kind.__struct_config__.tag) for kind in kinds if kind not in (Invoke, Return)]
     query = f"""SELECT time_ns, node, kind, fields FROM {parquet.FILE}
                WHERE list_contains(?, kind) AND time_ns >= ? AND time_ns <= ?"""
-    path = required_table(stored, tables.EVENTS)
     with _as_store_error(stored):
-        for time_ns, node, kind, fields in _rows(query, path, tags, from_ns, _end(to_ns)):
+        for time_ns, node, kind, fields in _rows(stored, tables.EVENTS, query, tags, from_ns, _end(to_ns)):
             values_in_order = from_json(fields).values()
             yield Entry(time_ns, node, msgspec.convert([kind, *values_in_order], types_by_tag[kind], str_keys=True))
 
@@ -61,7 +58,7 @@ def operations(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None)
     query = f"""SELECT {OPERATION_SQL} FROM {parquet.FILE} WHERE invoke_ns >= ? AND coalesce(ended_ns, invoke_ns) <= ?
                 ORDER BY ended_ns NULLS LAST, invoke_ns"""
     with _as_store_error(stored):
-        for row in _rows(query, required_table(stored, tables.HISTORY), from_ns, _end(to_ns)):
+        for row in _rows(stored, tables.HISTORY, query, from_ns, _end(to_ns)):
             yield operation_of(row)
 
 
@@ -70,8 +67,7 @@ def begun_before(stored: StoredRun, time_ns: int) -> dict[int, int]:
     if time_ns <= 0:
         return {}
     query = f"SELECT process, count(*) FROM {parquet.FILE} WHERE invoke_ns < ? GROUP BY process"
-    with _as_store_error(stored):
-        return dict(_rows(query, required_table(stored, tables.HISTORY), time_ns))
+    return dict(_rows(stored, tables.HISTORY, query, time_ns))
 
 
 def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> tuple[int, int]:
@@ -81,24 +77,19 @@ def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> t
     """
     query = f"""SELECT count(*), count(*) - count(ended_ns) FROM {parquet.FILE}
                 WHERE (ended_ns IS NULL OR ended_ns >= ?) AND invoke_ns <= ?"""
-    with _as_store_error(stored):
-        total, unfinished = next(_rows(query, required_table(stored, tables.HISTORY), from_ns, _end(to_ns)))
-    return total, unfinished
+    return next(_rows(stored, tables.HISTORY, query, from_ns, _end(to_ns)))
 
 
 def count_events(stored: StoredRun, kind: type[Event], *, from_ns: int, to_ns: int | None) -> int:
     """The number of events of a kind within a period. Raises: see `entries`."""
     query = f"SELECT count(*) FROM {parquet.FILE} WHERE kind = ? AND time_ns >= ? AND time_ns <= ?"
-    path = required_table(stored, tables.EVENTS)
-    with _as_store_error(stored):
-        return int(next(_rows(query, path, str(kind.__struct_config__.tag), from_ns, _end(to_ns)))[0])
+    return int(next(_rows(stored, tables.EVENTS, query, str(kind.__struct_config__.tag), from_ns, _end(to_ns)))[0])
 
 
 def longest_ns(stored: StoredRun) -> int:
     """How long the longest operation was open. Raises: see `entries`."""
     query = f"SELECT coalesce(max(ended_ns - invoke_ns), 0) FROM {parquet.FILE}"
-    with _as_store_error(stored):
-        return int(next(_rows(query, required_table(stored, tables.HISTORY)))[0])
+    return int(next(_rows(stored, tables.HISTORY, query))[0])
 
 
 def outline(stored: StoredRun) -> Recording:
@@ -127,13 +118,11 @@ def _end(to_ns: int | None) -> int:
     return (1 << 62) if to_ns is None else to_ns
 
 
-def _rows(query: str, path: Path, *values: object) -> Iterator[tuple[Any, ...]]:
-    with connection_for(path) as connection:  # this connection preserves the order of rows
+def _rows(stored: StoredRun, table: str, query: str, *values: object) -> Iterator[tuple[Any, ...]]:
+    path = required_table(stored, table)
+    with _as_store_error(stored), connection_for(path) as connection:  # this connection preserves the order of rows
         cursor = connection.execute(query, [parquet.exactly(path), *values])
-        for _ in count():
-            rows = cursor.fetchmany(ROWS)
-            if not rows:
-                return
+        while rows := cursor.fetchmany(ROWS):
             yield from rows
 
 

@@ -8,7 +8,6 @@ import time
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from types import TracebackType
 
 from splitbrain.experiments.results.meters.families import FAMILIES
 from splitbrain.experiments.results.meters.meters import Metric
@@ -59,7 +58,7 @@ class LiveWriter:
         self._outbox.start()
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:
+    def __exit__(self, *_: object) -> None:
         for number in list(self._runs):
             self.finish((), number)
         self._outbox.close()

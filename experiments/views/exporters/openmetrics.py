@@ -7,6 +7,7 @@ text follows OpenMetrics 1.0: metrics grouped by family, increasing timestamps i
 import math
 import re
 from bisect import bisect_right
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import pairwise
 from operator import itemgetter
@@ -16,7 +17,7 @@ from splitbrain.actors.history import Abandoned, Operation
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, Traffic
 from splitbrain.experiments.measure.metrics.downtime import table_of
-from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.meters.families import BOUND_TEXTS, ENDED_FAMILY, FAMILIES, SERVED_FAMILY, Family
@@ -73,23 +74,18 @@ def series_of(
         results: metrics that have only the last sample.
     """
     meters = PrometheusCollector(recording.topology, dict(about), recording.models, until_ns=recording.asked_until_ns)
-    events = list(_events_of(recording))
-    events += [(when_ns, NOBODY, event) for when_ns, event in traffic] or [
-        (recording.end_ns, NOBODY, recording.traffic)
-    ]
-    events.sort(key=lambda timed: timed[0])
+    counts = [(when_ns, NOBODY, event) for when_ns, event in traffic] or [(recording.end_ns, NOBODY, recording.traffic)]
+    events = deque(sorted([*_events_of(recording), *counts], key=itemgetter(0)))
     times_ns = sample_times_ns(recording.end_ns, step_ns)
     end_s = float(seconds(start_ns + recording.end_ns))
     changes: dict[Key, list[Change]] = {(END_FAMILY, (("run", about["run"]),)): [(0, (end_s,))]}
-    at = 0
     for number, time_ns in enumerate(times_ns):
-        while at < len(events) and events[at][0] <= time_ns:
-            when_ns, node, item = events[at]
+        while events and events[0][0] <= time_ns:
+            when_ns, node, item = events.popleft()
             if isinstance(item, Operation):
                 meters.operation(item)
             else:
                 meters.observe(node, item, when_ns)
-            at += 1
         for family, labels, values in meters.metrics(time_ns):
             if family == ENDED_FAMILY:  # a finished run has all classes instead: see `request_classes.py`
                 continue
@@ -116,7 +112,8 @@ def _events_of(recording: Recording) -> Iterator[tuple[int, NodeId, Event | Oper
     for seen in of_kinds(recording.events, *PrometheusCollector.watches):
         yield seen.time_ns, seen.node, seen.event
     for fault in recording.faults:
-        yield fault.injected_ns, NOBODY, _injected(fault)
+        injected = FaultInjected(fault.number, fault.fault, fault.planned_ns, fault.nodes, fault.detail, fault.step)
+        yield fault.injected_ns, NOBODY, injected
         if fault.healed_ns is not None:
             yield fault.healed_ns, NOBODY, FaultHealed(fault.number)
     for operation in recording.history:
@@ -126,36 +123,27 @@ def _events_of(recording: Recording) -> Iterator[tuple[int, NodeId, Event | Oper
         yield unsent.intended_ns, unsent.node, Abandoned("", unsent.intended_ns)
 
 
-def _injected(fault: FaultRecord) -> FaultInjected:
-    return FaultInjected(fault.number, fault.fault, fault.planned_ns, fault.nodes, fault.detail, fault.step)
-
-
 def lines(runs: Iterable[Series]) -> Iterator[str]:
     """The text of several runs, line by line, each with its line feed."""
-    all_runs = list(runs)
+    by_family: dict[str, list[tuple[Series, Labels]]] = {}
+    for run in runs:
+        for name, labels in run.changes:
+            by_family.setdefault(name, []).append((run, labels))
     for family in FAMILIES.values():
-        begun = False
-        for run in all_runs:
-            for (name, labels), changes in run.changes.items():
-                if name != family.name:
-                    continue
-                if not begun:
-                    yield from _header(family)
-                    begun = True
-                yield from _metric(run, family, labels, changes=changes)
+        if family.name not in by_family:
+            continue
+        yield f"# TYPE {family.name} {family.kind}\n"
+        if family.unit:
+            yield f"# UNIT {family.name} {family.unit}\n"
+        yield f"# HELP {family.name} {family.help}\n"
+        for run, labels in by_family[family.name]:
+            yield from _metric(run, family, labels)
     yield "# EOF\n"
 
 
-def _header(family: Family) -> Iterator[str]:
-    yield f"# TYPE {family.name} {family.kind}\n"
-    if family.unit:
-        yield f"# UNIT {family.name} {family.unit}\n"
-    yield f"# HELP {family.name} {family.help}\n"
-
-
-def _metric(run: Series, family: Family, labels: Labels, *, changes: list[Change]) -> Iterator[str]:
+def _metric(run: Series, family: Family, labels: Labels) -> Iterator[str]:
     names = sample_names(family, labels)
-    for step, values in values_by_step(family, changes, range(len(run.times_ns))):
+    for step, values in values_by_step(family, run.changes[family.name, labels], range(len(run.times_ns))):
         stamp = seconds(run.start_ns + run.times_ns[step])
         for name, value in zip(names, samples(family, values), strict=True):
             yield f"{name} {value:.17g} {stamp}\n"

@@ -15,12 +15,11 @@ from hashlib import blake2b
 from itertools import chain, count, islice
 from typing import Any, TypeAlias
 
-from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NOBODY
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import FaultRecord
-from splitbrain.experiments.views.exporters.spans import Span, Traced
+from splitbrain.experiments.views.exporters.paths import Span, Traced
 
 BATCH = 200  # the most operations in one request
 MAX_REQUEST_BYTES = 2_000_000  # of JSON, which is larger than protobuf; gRPC takes 4 MiB by default
@@ -82,45 +81,38 @@ class Writer:
         while waiting:
             span, parent = waiting.pop()
             span_id = _digest(f"{trace_id}/{span.id or f'{traced.span.id}/{next(numbers)}'}", 8)
-            fields = self._span(span, trace_id=trace_id, span_id=span_id, parent=parent)
-            if span.operation is not None:
-                fields |= self._about(span, span.operation, traced)
-            yield span.node, fields
+            ids = {"traceId": trace_id, "spanId": span_id, "parentSpanId": parent}
+            yield span.node, ids | self._span(span, traced)
             waiting += [(child, span_id) for child in reversed(span.children)]
 
-    def _span(self, span: Span, *, trace_id: str, span_id: str, parent: str) -> Fields:
-        attributes: Fields = {"splitbrain.part": span.kind, "splitbrain.on_path": span.on_path}
-        if span.target is not None:
-            attributes["splitbrain.to"] = self._topology.name(span.target)
-        return {
-            "traceId": trace_id,
-            "spanId": span_id,
-            "parentSpanId": parent,
+    def _span(self, span: Span, traced: Traced) -> Fields:
+        """The fields of a span, without its ids. That of an operation or a call has more attributes, and a status."""
+        fields = {
             "name": span.name,
             "kind": {"operation": CLIENT, "call": CLIENT, "message": PRODUCER}.get(span.kind, INTERNAL),
             "startTimeUnixNano": str(self._start_ns + span.start_ns),
             "endTimeUnixNano": str(self._start_ns + span.end_ns),
-            "attributes": _attributes(attributes),
         }
-
-    def _about(self, span: Span, operation: Operation, traced: Traced) -> Fields:
-        """The name, attributes and status of the top span of an operation or a call."""
-        about = {
-            "splitbrain.part": span.kind,
-            "splitbrain.on_path": span.on_path,
+        about: Fields = {"splitbrain.part": span.kind, "splitbrain.on_path": span.on_path}
+        if span.target is not None:
+            about["splitbrain.to"] = self._topology.name(span.target)
+        if (operation := span.operation) is None:
+            return fields | {"attributes": _attributes(about)}
+        about |= {
             "splitbrain.process": operation.process,
             "splitbrain.workload": operation.workload,
             "splitbrain.key": operation.key,
             "splitbrain.value": json.dumps(operation.value),
             "splitbrain.result": json.dumps(operation.result),
             "splitbrain.outcome": operation.outcome,
-            **({"splitbrain.whole": traced.whole} if span is traced.span else {}),
         }
+        if span is traced.span:
+            about["splitbrain.whole"] = traced.whole
         if operation.server is not None:
             about["splitbrain.server"] = self._topology.name(operation.server)
         status = {"code": OK} if operation.outcome == "ok" else {"code": ERROR, "message": operation.error or ""}
         name = span.name.removesuffix(f" {operation.key}")  # viewers group spans by name
-        return {"name": name, "attributes": _attributes(about), "status": status}
+        return fields | {"name": name, "attributes": _attributes(about), "status": status}
 
     def _fault(self, fault: FaultRecord, end_ns: int) -> Fields:
         healed_ns = fault.healed_ns if fault.healed_ns is not None else max(end_ns, fault.injected_ns)

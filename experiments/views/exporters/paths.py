@@ -4,7 +4,8 @@ The hops are found backwards, from the step that ended the operation to the mess
 call that a service made for the operation is one hop, with its own hops nested inside.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
 import msgspec
@@ -19,7 +20,7 @@ Kind: TypeAlias = Literal[
 ]
 
 
-class Span(msgspec.Struct, frozen=True, kw_only=True):
+class Span(msgspec.Struct, frozen=True):
     """A period of activity at one node, or between two. Times are ns since the run's start."""
 
     kind: Kind
@@ -79,11 +80,10 @@ def trace(operation: Operation, causes: Causes, made: Sequence[TracedCall] = (),
     children, whole = _children(bounds, causes, made)
     start_ns = min(operation.intended_ns, operation.invoke_ns)
     if start_ns < operation.invoke_ns:
-        backlog = _span("backlog", "backlog", operation.node, start_ns=start_ns, end_ns=operation.invoke_ns)
-        children.insert(0, backlog)
+        children = (Span("backlog", "backlog", operation.node, start_ns, operation.invoke_ns), *children)
     title = f"{operation.function} {operation.key}"
-    span = _span("operation", title, operation.node, start_ns=start_ns, end_ns=bounds.end_ns, children=children)
-    return Traced(operation=operation, span=_named(span, operation, name), whole=whole, root=name)
+    span = Span("operation", title, operation.node, start_ns, bounds.end_ns, children, operation=operation, id=name)
+    return Traced(operation=operation, span=span, whole=whole, root=name)
 
 
 def trace_call(
@@ -96,10 +96,8 @@ def trace_call(
     bounds = Bounds(operation.process, begin, last, start_ns, end_ns)
     children, whole = _children(bounds, causes, made)
     title = f"{service} {operation.function} {operation.key}".rstrip()
-    span = _span("call", title, operation.node, start_ns=start_ns, end_ns=end_ns, children=children)
-    return TracedCall(
-        Traced(operation=operation, span=_named(span, operation, name), whole=whole, root=name), begin, last
-    )
+    span = Span("call", title, operation.node, start_ns, end_ns, children, operation=operation, id=name)
+    return TracedCall(Traced(operation=operation, span=span, whole=whole, root=name), begin, last)
 
 
 def _steps(operation: Operation, causes: Causes) -> tuple[Step | None, Step | None]:
@@ -108,43 +106,33 @@ def _steps(operation: Operation, causes: Causes) -> tuple[Step | None, Step | No
     return causes.begin_step(process, operation.invoke_ns), causes.end_step(process, _end(operation))
 
 
-def _named(span: Span, operation: Operation, name: str) -> Span:
-    return msgspec.structs.replace(span, operation=operation, id=name)
-
-
-def _children(bounds: Bounds, causes: Causes, made: Sequence[TracedCall]) -> tuple[list[Span], bool]:
+def _children(bounds: Bounds, causes: Causes, made: Sequence[TracedCall]) -> tuple[tuple[Span, ...], bool]:
     """The spans on and off the critical path, and whether the path is known from end to end."""
-    hops, complete = Path(bounds, causes, made).hops()
+    hops, whole = Path(bounds, causes, made).hops()
     children = [hop.span(causes) for hop in hops]
-    if (
-        hops and hops[-1].after.time_ns < bounds.end_ns
-    ):  # on Ray, messages leave once all handlers that were due have run
-        node = hops[-1].after.node
-        children.append(_span("turn", "turn", node, start_ns=hops[-1].after.time_ns, end_ns=bounds.end_ns))
+    if hops and (last := hops[-1].after).time_ns < bounds.end_ns:
+        # On Ray, messages leave once all handlers that were due have run.
+        children.append(Span("turn", "turn", last.node, last.time_ns, bounds.end_ns))
     children += _off_path(hops, causes, bounds)
     on_path = {hop.call.traced.span.id for hop in hops if hop.call is not None}
-    complete = complete and all(finished.traced.whole for finished in made if finished.traced.span.id in on_path)
-    spans = [finished.traced.span for finished in made if finished.traced.span.id not in on_path]
-    return [*children, *(msgspec.structs.replace(span, on_path=False) for span in spans)], complete
+    for call in made:
+        if call.traced.span.id in on_path:
+            whole = whole and call.traced.whole
+        else:
+            children.append(msgspec.structs.replace(call.traced.span, on_path=False))
+    return tuple(children), whole
 
 
+@dataclass(eq=False)
 class Hop:
     """One leg of an operation's path, from one step to another: a message, a call or a wait."""
 
-    def __init__(
-        self,
-        before: Step | None,
-        after: Step,
-        message: Message | None,
-        *,
-        start_ns: int,
-        call: TracedCall | None = None,
-    ) -> None:
-        self.before = before
-        self.call = call
-        self.after = after
-        self.message = message
-        self.start_ns = start_ns
+    before: Step | None
+    after: Step
+    message: Message | None
+    _: KW_ONLY
+    start_ns: int
+    call: TracedCall | None = None
 
     @property
     def is_wait(self) -> bool:
@@ -158,8 +146,7 @@ class Hop:
         if self.message is not None:
             return message_span(self.message, self.after, self.start_ns, causes=causes)
         kind: Kind = "wait" if self.before is not None else "unknown"
-        name = f"{kind}: {self.after.kind}"
-        return _span(kind, name, self.after.node, start_ns=self.start_ns, end_ns=self.after.time_ns)
+        return Span(kind, f"{kind}: {self.after.kind}", self.after.node, self.start_ns, self.after.time_ns)
 
 
 class Path:
@@ -178,7 +165,7 @@ class Path:
         if last is None:
             return [], False
         backwards: list[Hop] = []
-        step, complete = last, True
+        step = last
         while step is not self._begin:
             chain = self._chain(step)
             if chain and chain[-1].before is self._begin:
@@ -186,14 +173,12 @@ class Path:
                 break
             cut = self._joined(step, chain)
             if cut is None:
-                backwards += chain
-                earliest = step if not chain else _before(chain[-1])
-                backwards.append(Hop(None, earliest, None, start_ns=self._bounds.start_ns))
-                complete = False
-                break
+                earliest = _before(chain[-1]) if chain else step
+                backwards += [*chain, Hop(None, earliest, None, start_ns=self._bounds.start_ns)]
+                return _merged_waits(backwards[::-1]), False
             hops, step = cut
             backwards += hops
-        return _merged_waits(backwards[::-1]), complete
+        return _merged_waits(backwards[::-1]), True
 
     def _chain(self, step: Step) -> list[Hop]:
         """Follow the causes back from a step, as long as they belong to this operation."""
@@ -205,20 +190,16 @@ class Path:
 
     def _cause_of(self, step: Step) -> Hop | None:
         """The hop that led to a step; None if it is unknown, belongs to another operation, or predates this one."""
-        message, invoked_ns = step.message, self._bounds.start_ns
+        message = step.message
         made = self._made.get((step.node, step.number))
         if made is not None and made.begin is not None and not self._is_older(made.begin):
             return Hop(made.begin, step, None, start_ns=made.traced.span.start_ns, call=made)
-        if message is not None:
-            before = message.sender
-            foreign = self._causes.is_request(message) and message.process != self._bounds.process
-            if before is None or foreign or self._is_older(before):
-                return None
-            return Hop(before, step, message, start_ns=max(before.time_ns, invoked_ns))
-        before = self._causes.steps.get((step.node, step.cause))
+        if message is not None and self._causes.is_request(message) and message.process != self._bounds.process:
+            return None
+        before = self._causes.steps.get((step.node, step.cause)) if message is None else message.sender
         if before is None or self._is_older(before):
             return None
-        return Hop(before, step, None, start_ns=max(before.time_ns, invoked_ns))
+        return Hop(before, step, message, start_ns=max(before.time_ns, self._bounds.start_ns))
 
     def _is_older(self, step: Step) -> bool:
         """Whether a step came before the operation, whose first step may have run a moment before it was recorded."""
@@ -231,16 +212,12 @@ class Path:
         sent the request. None if there is no such node.
         """
         steps = [last, *map(_before, chain)]
-        for index in range(len(steps) - 1, -1, -1):
-            step = steps[index]
+        for index, step in reversed(list(enumerate(steps))):
             if self._begin is not None and step.node == self._begin.node and step.number > self._begin.number:
                 return [*chain[:index], Hop(self._begin, step, None, start_ns=self._bounds.start_ns)], self._begin
-            arrivals = [
-                request for request in self._anchors if request.node == step.node and request.number <= step.number
-            ]
-            for anchor in arrivals:
-                hop = self._cause_of(anchor)
-                if hop is None:
+            for anchor in self._anchors:
+                has_arrived = anchor.node == step.node and anchor.number <= step.number
+                if not has_arrived or (hop := self._cause_of(anchor)) is None:
                     continue
                 wait = [] if anchor is step else [Hop(anchor, step, None, start_ns=anchor.time_ns)]
                 return [*chain[:index], *wait, hop], _before(hop)
@@ -282,19 +259,9 @@ def message_span(message: Message, after: Step, start_ns: int, *, causes: Causes
     parts, at_ns = [], start_ns
     for kind, node, end_ns in ends:
         if end_ns > at_ns:
-            to = target if kind == "link" else None
-            parts.append(_span(kind, kind, node, start_ns=at_ns, end_ns=end_ns, target=to))
-        at_ns = max(at_ns, end_ns)
-    return Span(
-        kind="message",
-        name=message.kind,
-        node=source,
-        target=target,
-        start_ns=start_ns,
-        end_ns=after.time_ns,
-        children=tuple(parts),
-        on_path=on_path,
-    )
+            parts.append(Span(kind, kind, node, at_ns, end_ns, target=target if kind == "link" else None))
+            at_ns = end_ns
+    return Span("message", message.kind, source, start_ns, after.time_ns, tuple(parts), target=target, on_path=on_path)
 
 
 def _off_path(hops: list[Hop], causes: Causes, bounds: Bounds) -> list[Span]:
@@ -314,22 +281,6 @@ def _off_path(hops: list[Hop], causes: Causes, bounds: Bounds) -> list[Span]:
             is_request = message.process >= FIRST_PROCESS or causes.is_request(message)
             if is_request and message.process != bounds.process:
                 continue
-            spans.append(
-                message_span(message, after, max(before.time_ns, bounds.start_ns), causes=causes, on_path=False)
-            )
+            start_ns = max(before.time_ns, bounds.start_ns)
+            spans.append(message_span(message, after, start_ns, causes=causes, on_path=False))
     return spans
-
-
-def _span(
-    kind: Kind,
-    name: str,
-    node: NodeId,
-    *,
-    start_ns: int,
-    end_ns: int,
-    target: NodeId | None = None,
-    children: Iterable[Span] = (),
-) -> Span:
-    return Span(
-        kind=kind, name=name, node=node, start_ns=start_ns, end_ns=end_ns, target=target, children=tuple(children)
-    )

@@ -10,6 +10,7 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from splitbrain.actors.settings import MS
 from splitbrain.experiments.results.meters.families import FAMILIES
 from splitbrain.experiments.results.meters.meters import Labels, Metric
 from splitbrain.experiments.views.exporters.openmetrics import (
@@ -23,9 +24,6 @@ from splitbrain.experiments.views.exporters.openmetrics import (
 )
 from splitbrain.experiments.views.exporters.receiver import STALE, Receiver, TimeSeries, TooOld
 
-__all__ = ["Receiver", "Sent", "send_runs"]
-
-MILLISECOND = 1_000_000
 BATCH_SAMPLES = 10_000
 SLICE_MS = 300_000  # all series advance together by this much, since a server's newest sample decides what is too old
 
@@ -46,7 +44,7 @@ def send_runs(receiver: Receiver, runs: Sequence[Series]) -> Sent:
     Raises: BadRequest if the server refuses any others.
     """
     end_ms = receiver.now_ms() - 1  # staleness markers follow a millisecond later
-    start_ms = end_ms - max(run.times_ns[-1] for run in runs) // MILLISECOND
+    start_ms = end_ms - max(run.times_ns[-1] for run in runs) // MS
     push = secrets.token_hex(4)
     shifted = [_ShiftedRun(run, start_ms, push) for run in runs]
     count, accepted_ms = 0, start_ms
@@ -60,14 +58,14 @@ def send_runs(receiver: Receiver, runs: Sequence[Series]) -> Sent:
             accepted_ms = to_ms
     count += _send(receiver, (series for run in shifted for series in run.results(end_ms, accepted_ms)))
     warnings = (_left_out(receiver, accepted_ms - start_ms),) if accepted_ms > start_ms else ()
-    return Sent(start_ms * MILLISECOND, end_ms * MILLISECOND, push, count, warnings)
+    return Sent(start_ms * MS, end_ms * MS, push, count, warnings)
 
 
 def slices(run: Series) -> Iterator[Iterator[TimeSeries]]:
     """A run's samples at their true wall time, without its results, in slices of time. The oldest comes first."""
-    start_ms = run.start_ns // MILLISECOND
+    start_ms = run.start_ns // MS
     unshifted = _ShiftedRun(run, start_ms, push="")
-    for from_ms in range(start_ms, start_ms + run.times_ns[-1] // MILLISECOND + 1, SLICE_MS):
+    for from_ms in range(start_ms, start_ms + run.times_ns[-1] // MS + 1, SLICE_MS):
         yield unshifted.between(from_ms, from_ms + SLICE_MS)
 
 
@@ -90,7 +88,7 @@ class _ShiftedRun:
     """A run's series from another start on. Times are ms since 1970."""
 
     def __init__(self, run: Series, start_ms: int, push: str) -> None:
-        self._times_ms = [start_ms + time_ns // MILLISECOND for time_ns in run.times_ns]
+        self._times_ms = [start_ms + time_ns // MS for time_ns in run.times_ns]
         end: list[Change] = [(0, (self._times_ms[-1] / 1000,))]
         self._changes = {
             (family, (*labels, ("push", push))): end if family == END_FAMILY else changes

@@ -10,7 +10,7 @@ from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import chain
 from operator import attrgetter
-from types import TracebackType
+from typing import Any
 
 from splitbrain.experiments.results.meters.families import FAMILIES
 from splitbrain.experiments.results.meters.meters import Metric
@@ -36,7 +36,7 @@ class Endpoint:
         self._scraped: dict[int, tuple[Metric, ...]] | None = None  # what the last scrape got
         self._on_scrape = threading.Condition()  # it also guards these three
         try:
-            self._server = ThreadingHTTPServer((HOST, port), self._handler())
+            self._server = ThreadingHTTPServer((HOST, port), partial(_Handler, self._scrape))
         except OSError as error:
             raise BadRequest(
                 f"--metrics-port {port}: {error.strerror or error}; 0 takes any port that is free"
@@ -72,41 +72,38 @@ class Endpoint:
             self._scraped = served
             self._on_scrape.notify_all()
 
-    def _handler(self) -> type[BaseHTTPRequestHandler]:
-        endpoint = self
-
-        class Handler(BaseHTTPRequestHandler):
-            def handle(self) -> None:
-                with suppress(ConnectionError):  # Prometheus closes the connection when a scrape times out
-                    super().handle()
-
-            def do_GET(self) -> None:
-                if self.path.split("?")[0] == PATH:
-                    endpoint._scrape(partial(self._answer, 200, CONTENT_TYPE))
-                else:
-                    self._answer(404, "text/plain; charset=utf-8", f"the metrics are at {PATH}\n")
-
-            def _answer(self, status: int, content_type: str, text: str) -> None:
-                body = text.encode()
-                self.send_response(status)
-                self.send_header("Content-Type", content_type)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, format: str, *args: object) -> None:
-                """Do not log scrapes."""
-
-        return Handler
-
     def __enter__(self) -> "Endpoint":
         self._thread.start()
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:
+    def __exit__(self, *_: object) -> None:
         self._server.shutdown()
         self._server.server_close()
         self._thread.join()
+
+
+class _Handler(BaseHTTPRequestHandler):
+    def __init__(self, scrape: Callable[[Callable[[str], None]], None], *connection: Any) -> None:
+        self._scrape = scrape
+        with suppress(ConnectionError):  # Prometheus closes the connection when a scrape times out
+            super().__init__(*connection)  # which handles the request
+
+    def do_GET(self) -> None:
+        if self.path.split("?")[0] == PATH:
+            self._scrape(partial(self._answer, 200, CONTENT_TYPE))
+        else:
+            self._answer(404, "text/plain; charset=utf-8", f"the metrics are at {PATH}\n")
+
+    def _answer(self, status: int, content_type: str, text: str) -> None:
+        body = text.encode()
+        self.send_response(status)
+        self.send_header("Content-Type", content_type)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Do not log scrapes."""
 
 
 def lines(metrics: Iterable[Metric]) -> Iterator[str]:

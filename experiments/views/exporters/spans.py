@@ -32,30 +32,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.calls import KINDS, Calls, Name
 from splitbrain.experiments.views.exporters.causes import Causes, Message, Step, Sync
 from splitbrain.experiments.views.exporters.entries import begun_before, entries, longest_ns, operations
-from splitbrain.experiments.views.exporters.paths import (
-    Hop,
-    Kind,
-    Path,
-    Span,
-    Traced,
-    TracedCall,
-    message_span,
-    trace,
-    trace_call,
-)
-
-__all__ = [
-    "Hop",
-    "Kind",
-    "Path",
-    "Span",
-    "TraceItem",
-    "Traced",
-    "check_recorded",
-    "message_span",
-    "trace",
-    "trace_items",
-]
+from splitbrain.experiments.views.exporters.paths import Traced, TracedCall, trace, trace_call
 
 
 class TraceItem(msgspec.Struct, frozen=True, kw_only=True):

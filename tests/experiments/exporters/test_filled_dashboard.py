@@ -20,7 +20,8 @@ from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard a
 from splitbrain.experiments.views.exporters.grafana.live_panels import live_panels
 from splitbrain.experiments.views.exporters.grafana.panels import meter_panels
 from splitbrain.experiments.views.exporters.grafana.promql import Scope
-from splitbrain.experiments.views.exporters.remote_write import Receiver, send_runs
+from splitbrain.experiments.views.exporters.receiver import Receiver
+from splitbrain.experiments.views.exporters.remote_write import send_runs
 
 TILL = """
 from splitbrain.nodes import Service

@@ -16,8 +16,8 @@ from splitbrain.experiments.results.store import StoredRun, find_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.live_write import LiveWriter
 from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series
-from splitbrain.experiments.views.exporters.receiver import TimeSeries
-from splitbrain.experiments.views.exporters.remote_write import Receiver, Sent, send_runs
+from splitbrain.experiments.views.exporters.receiver import Receiver, TimeSeries
+from splitbrain.experiments.views.exporters.remote_write import Sent, send_runs
 
 FILE = """\
 name: sent

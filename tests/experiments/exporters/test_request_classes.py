@@ -26,7 +26,8 @@ from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard
 from splitbrain.experiments.views.exporters.grafana.panels import panels_with
 from splitbrain.experiments.views.exporters.grafana.promql import Scope
 from splitbrain.experiments.views.exporters.openmetrics import SECOND
-from splitbrain.experiments.views.exporters.remote_write import Receiver, send_runs
+from splitbrain.experiments.views.exporters.receiver import Receiver
+from splitbrain.experiments.views.exporters.remote_write import send_runs
 from splitbrain.experiments.views.exporters.request_classes import with_classes
 
 LOOSE = """

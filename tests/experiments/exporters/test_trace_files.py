@@ -28,7 +28,8 @@ from splitbrain.experiments.results.store import StoredRun, create, find_run, lo
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.runner import run_plan
 from splitbrain.experiments.views.exporters import otlp
-from splitbrain.experiments.views.exporters.spans import Traced, trace_items
+from splitbrain.experiments.views.exporters.paths import Traced
+from splitbrain.experiments.views.exporters.spans import trace_items
 
 
 @pytest.fixture(scope="module")

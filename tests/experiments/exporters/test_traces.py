@@ -18,7 +18,8 @@ from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.results.store import StoredRun, open_run
 from splitbrain.experiments.views.exporters import chrome_trace, spans
 from splitbrain.experiments.views.exporters import entries as exporter_entries
-from splitbrain.experiments.views.exporters.spans import Span, TraceItem, trace_items
+from splitbrain.experiments.views.exporters.paths import Span
+from splitbrain.experiments.views.exporters.spans import TraceItem, trace_items
 
 SPECIMENS = ((1, False, (0, 1)), (2, True, (4, 6)), (3, True, (0, 2, 3)), (4, True, (1, 5)))
 

@@ -7,7 +7,8 @@ from typing import Any, TypeAlias
 
 import splitbrain as door
 from splitbrain.experiments.results.store import StoredRun
-from splitbrain.experiments.views.exporters.spans import Traced, TraceItem, trace_items
+from splitbrain.experiments.views.exporters.paths import Traced
+from splitbrain.experiments.views.exporters.spans import TraceItem, trace_items
 
 FAULTS = (
     {"at": "500ms", "crash": {"nodes": "leader"}, "for": "700ms"},

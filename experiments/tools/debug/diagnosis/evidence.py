@@ -32,7 +32,8 @@ from splitbrain.experiments.tools.debug.diagnosis.portions import (
 from splitbrain.experiments.tools.debug.diagnosis.splitter import Splitter, name_of, parsed, with_calls
 from splitbrain.experiments.views.exporters.causes import Message, Step, Sync
 from splitbrain.experiments.views.exporters.entries import entries, operations
-from splitbrain.experiments.views.exporters.spans import Span, Traced, trace_items
+from splitbrain.experiments.views.exporters.paths import Span, Traced
+from splitbrain.experiments.views.exporters.spans import trace_items
 
 REPORTS = (Waited, Worked, CallBegan, Deployed, NodeStarted, NodeStopped, Abandoned, SlowQuery)
 SMALL_BYTES = 255  # smaller messages take about equally long

@@ -32,7 +32,7 @@ from splitbrain.experiments.tools.debug.diagnosis.portions import (
     WaitSite,
 )
 from splitbrain.experiments.views.exporters.causes import Message, Step
-from splitbrain.experiments.views.exporters.spans import Span
+from splitbrain.experiments.views.exporters.paths import Span
 
 OF_PARTS = {"link": "network", "queue": "queue", "cpu": "handling", "disk": "disk write", "backlog": "free client"}
 """Kind of span -> what was waited for."""
