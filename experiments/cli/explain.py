@@ -17,7 +17,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import screen_width
 from splitbrain.experiments.text.near_words import comes_near
 from splitbrain.experiments.tools.learn.claims.terms import explained
-from splitbrain.experiments.views.reference import column_titles, glossary
+from splitbrain.experiments.views.reference import catalogue_uses, column_titles, glossary
 from splitbrain.experiments.views.reference.column_terms import COLUMNS
 from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, plain_table
 
@@ -57,7 +57,7 @@ def explain(term: str) -> Answer:
 
     is_title = entries[0].kind == "metric"  # files name a metric by its identifier
     shown_by = list(
-        islice(glossary.shown_by(entries[0].name if is_title else term), None if is_json_output() else MOST_SHOWN)
+        islice(catalogue_uses.shown_by(entries[0].name if is_title else term), None if is_json_output() else MOST_SHOWN)
     )
 
     def view(out: Console) -> None:

@@ -166,7 +166,7 @@ def api_md() -> str:
     """The page of all modules, which for `splitbrain.nodes` has only its docstring and a link."""
     parts = []
     for module in MODULES:
-        parts += [f"## `{module}`\n", prose(_docstring_of(module))]
+        parts += [f"## `{module}`\n", prose(import_module(module).__doc__ or "")]
         if module == _NODES:
             parts.append(f"The appendix lists [its names]({_NODES_PAGE}): {_topic_links(module, _NODES_PAGE)}.")
         else:
@@ -215,15 +215,12 @@ def _page_of(module: str, seen_from: str) -> str:
     return "../api.md" if seen_from == _NODES else ""
 
 
-def _docstring_of(module: str) -> str:
-    return ast.get_docstring(_parsed(module)[0], clean=False) or ""
-
-
 def _stub(defined: Definition) -> Iterator[str]:
     """A definition as in its source, without the bodies of functions and without private members."""
     node = defined.node
     if not isinstance(node, ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef):
-        yield from (line[node.col_offset :] for line in _assignment(defined))
+        lines = _parsed(defined.module)[1][node.lineno - 1 : node.end_lineno]  # a constant or field, with its comment
+        yield from (line[node.col_offset :] for line in lines)
         yield from _quoted(defined.doc)
         return
     yield from (f"@{ast.unparse(decorator)}" for decorator in node.decorator_list)
@@ -236,11 +233,6 @@ def _stub(defined: Definition) -> Iterator[str]:
         body += _stub(member)
         after_method = is_method
     yield from (f"    {line}".rstrip() for line in body or ["..."])
-
-
-def _assignment(defined: Definition) -> list[str]:
-    """The lines of a constant or field, with its comment."""
-    return _parsed(defined.module)[1][defined.node.lineno - 1 : defined.node.end_lineno]
 
 
 def _signature(defined: Definition, node: ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef) -> Iterator[str]:

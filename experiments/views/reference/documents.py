@@ -6,7 +6,7 @@
 from importlib import import_module
 from pathlib import Path
 
-from splitbrain.experiments.views.reference.markup import fill_page
+from splitbrain.experiments.views.reference.markup import PAGES, fill_page
 from splitbrain.experiments.views.reference.samples import with_current_output
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
@@ -34,21 +34,6 @@ _WRITERS = {
 }
 """Page -> the function that returns its text. Commands and hunts are layers above this package, hence the names."""
 
-_PROSE = (
-    "clients",
-    "comparisons",
-    "operation",
-    "own-code",
-    "planning",
-    "reports",
-    "results",
-    "searches",
-    "servers",
-    "systems",
-    "teaching",
-)
-"""Pages with the exact rules behind the guides. Their whole text is in pages/."""
-
 
 def main() -> None:
     """Write all documents."""
@@ -59,8 +44,9 @@ def main() -> None:
 
 
 def documents() -> dict[str, str]:
-    """File name -> its expected content."""
-    texts = {f"reference/{name}.md": fill_page(name) for name in _PROSE}
+    """File name -> its expected content. A page without a writer has its whole text in pages/."""
+    written = {Path(name).name for name in _WRITERS}
+    texts = {f"reference/{page.name}": fill_page(page.stem) for page in PAGES.glob("*.md") if page.stem not in written}
     for name, writer in _WRITERS.items():
         module, _, function = writer.partition(":")
         texts[f"reference/{name}.md"] = getattr(import_module(f"splitbrain.experiments.{module}"), function)()

@@ -68,7 +68,7 @@ def _settings() -> dict[str, type[Settings]]:
     return {**systems, **WORKLOADS, "retry": Retry, "phases": Phase, **FAULTS}
 
 
-def _meanings() -> dict[str, list[dict[str, SettingRow]]]:
+def key_meanings() -> dict[str, list[dict[str, SettingRow]]]:
     """Key -> one mapping per meaning of the key, from each section where it has that meaning to its row there."""
     by_key: dict[str, dict[str, dict[str, SettingRow]]] = defaultdict(lambda: defaultdict(dict))
     for section, row in _rows():
@@ -94,20 +94,16 @@ def _rows() -> Iterator[tuple[str, SettingRow]]:
             yield name, row._replace(purpose=row.purpose or row.what)
 
 
-def file_keys() -> dict[str, list[str]]:
-    """Key -> one line per meaning, with the sections where the key is allowed."""
-    return {name: list(map(_line, meanings)) for name, meanings in _meanings().items()}
-
-
 def explanations() -> dict[str, tuple[str, str]]:
     """Key -> a one-line summary, and a longer text with two sentences per meaning."""
     return {
-        name: (_line(meanings[0]), "\n\n".join(sentences(name, rows) for rows in meanings))
-        for name, meanings in _meanings().items()
+        name: (meaning_line(meanings[0]), "\n\n".join(sentences(name, rows) for rows in meanings))
+        for name, meanings in key_meanings().items()
     }
 
 
-def _line(rows: Mapping[str, SettingRow]) -> str:
+def meaning_line(rows: Mapping[str, SettingRow]) -> str:
+    """One meaning of a key, with the sections where it is allowed."""
     return f"{next(iter(rows.values())).purpose} ({listed(list(rows))})"
 
 

@@ -1,14 +1,14 @@
 """docs/reference/file.md: the experiment file, key by key, from the models that read it."""
 
 from splitbrain.experiments.define import defaults
-from splitbrain.experiments.define.spec.file_model import FileModel, Key, fields_of
+from splitbrain.experiments.define.spec.file_model import FileModel
 from splitbrain.experiments.define.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.define.spec.points import FIXED
-from splitbrain.experiments.define.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, chaos_model, step_model
+from splitbrain.experiments.define.spec.schedule import MORE_STEP_KEYS, chaos_model, step_model
 from splitbrain.experiments.define.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.views.reference import glossary
-from splitbrain.experiments.views.reference.key_tables import allowed_values, default_of
+from splitbrain.experiments.views.reference.key_tables import model_rows
 from splitbrain.experiments.views.reference.markup import code_list, fill_page, table
 
 EXAMPLES = {
@@ -63,8 +63,6 @@ CHOICES = {
 }
 """The allowed values of keys whose models are generated from tables."""
 
-_KEY_COLUMNS = ("key", "meaning", "allowed values", "default", "example")
-
 
 def file_format_md() -> str:
     """The whole page."""
@@ -74,7 +72,7 @@ def file_format_md() -> str:
         top_level=_keys(ExperimentFile),
         cluster=_keys(cluster_model()),
         chaos=_keys(chaos_model(step_model())),
-        steps=_step_keys(),
+        steps=_keys(step_model()),
         conditions=_words("conditions", "condition"),
         targets=_words("targets", "target"),
         mixes=_words("mixes", "mix"),
@@ -90,29 +88,18 @@ def file_format_md() -> str:
 
 def _keys(model: type[FileModel]) -> str:
     """The table of a model's keys."""
-    rows = (
-        _key_row(field.name, field.key, CHOICES.get(attribute) or allowed_values(field.annotation))
-        for attribute, field in fields_of(model).items()
-    )
-    return table(_KEY_COLUMNS, rows)
+    examples = EXAMPLES | {name: example for name, (_, example, _) in MORE_STEP_KEYS.items()}
+    rows = []
+    for key, allowed, default, purpose in model_rows(model):
+        shown = default if default in ("required", "none") else f"`{default}`"
+        example = f"`{examples[key]}`" if key in examples else ""
+        rows.append((f"`{key}`", purpose, CHOICES.get(key, allowed), shown, example))
+    return table(("key", "meaning", "allowed values", "default", "example"), rows)
 
 
 def _changed_defaults() -> str:
     rows = [(str(change.number), change.summary) for change in defaults.CHANGES]
     return table(("number", "defaults"), [(str(defaults.FIRST), "those of the releases up to 0.9.5"), *rows])
-
-
-def _step_keys() -> str:
-    rows = [_key_row(key.alias or name, key, allowed_values(kind)) for name, (kind, key) in STEP_KEYS.items()]
-    for name, (allowed, example, purpose) in MORE_STEP_KEYS.items():
-        rows.append((f"`{name}`", purpose, allowed, "none", f"`{example}`"))
-    return table(_KEY_COLUMNS, rows)
-
-
-def _key_row(name: str, key: Key, allowed: str) -> tuple[str, ...]:
-    default, example = default_of(key), f"`{EXAMPLES[name]}`" if name in EXAMPLES else ""
-    shown = default if default in ("required", "none") else f"`{default}`"
-    return f"`{name}`", key.description or "", allowed, shown, example
 
 
 def _words(list_name: str, heading: str) -> str:

@@ -9,14 +9,13 @@ import re
 import textwrap
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from pathlib import Path
-from typing import Any, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 import msgspec
 
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.cluster.models.latency import load_profile, profile_names
-from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments, path_of
+from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
 from splitbrain.experiments.define.spec.document import read_tree
 from splitbrain.experiments.define.spec.messages import LIKE, SYSTEM_OF_PRODUCT, like_line
 from splitbrain.experiments.define.spec.setting_text import allowed_values, default_text, purposes
@@ -358,25 +357,6 @@ def names() -> list[str]:
     return list(dict.fromkeys((*(term.name for terms in LISTS.values() for term in terms()), *metrics_by_title())))
 
 
-def shown_by(name: str) -> Iterator[str]:
-    """The catalogue files that use a name as a key, checker, mutant or metric.
-
-    For an anomaly, the files that use its most specific checker count too.
-    """
-    from splitbrain.experiments.views.reference.anomalies import ANOMALIES
-
-    wanted = {name, *ANOMALIES[name].checkers[:1]} if name in ANOMALIES else {name}
-    return (path_of(file) for file in names_of_experiments() if _uses(CATALOG / f"{file}.yaml", wanted))
-
-
-def _uses(path: Path, wanted: set[str]) -> bool:
-    """Whether one of these words is a key of the file or occurs in its values; comments don't count."""
-    text = path.read_text(encoding="utf-8")
-    if wanted == {LIKE}:  # descriptions have the plain word
-        return f"{LIKE}: " in text
-    return any(word in text for word in wanted) and not wanted.isdisjoint(_words(read_tree(path).plain()))
-
-
 class SettingRow(NamedTuple):
     """One setting as documents show it."""
 
@@ -406,19 +386,5 @@ def brief(row: SettingRow) -> SettingRow:
 def _term(kind: str, name: str, text: str | None, settings: type[Settings] | None = None) -> Term:
     """Build a glossary entry from a docstring. Its first sentence becomes the one-line summary."""
     paragraph = re.split(r"\n\n(?:Args|Returns|Raises):", inspect.cleandoc(text or ""))[0]  # the rest is for callers
-    return Term(kind, name, _first_sentence(paragraph), paragraph, settings)
-
-
-def _first_sentence(text: str) -> str:
-    flat = " ".join(text.split("\n\n")[0].split())
-    end = flat.find(". ")
-    return flat if end < 0 else flat[: end + 1]
-
-
-def _words(value: Any) -> set[str]:
-    """All keys of a file, and the words in its texts."""
-    if isinstance(value, dict):
-        return set(map(str, value)).union(*map(_words, value.values())) if value else set()
-    if isinstance(value, list):
-        return set().union(*map(_words, value))
-    return set(str(value).replace(":", " ").replace(".", " ").split())
+    sentence, stop, _ = " ".join(paragraph.split("\n\n")[0].split()).partition(". ")
+    return Term(kind, name, sentence + stop.rstrip(), paragraph, settings)

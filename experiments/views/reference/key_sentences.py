@@ -24,7 +24,7 @@ def _values(row: SettingRow) -> str:
     """The allowed values. The keys of a mapping are left out: a table of them follows."""
     allowed = re.sub(r"(?<!such as )(?<!: )\{[^{}]*\}", "a mapping", row.what)
     allowed = allowed.replace("list of a mapping", "list of mappings").replace("list of a text", "list of texts")
-    return allowed.replace(" or ", ", ", allowed.count(" or ") - 1) if " or " in allowed else allowed
+    return allowed.replace(" or ", ", ", allowed.count(" or ") - 1)
 
 
 def _default(rows: Mapping[str, SettingRow]) -> str:

@@ -1,7 +1,7 @@
 """docs/reference/limits.md, from the constants and the fields that declare them."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.actors.systems import SYSTEMS
@@ -9,7 +9,7 @@ from splitbrain.actors.workload import Retry, Workload
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.define.spec import document, limits, load, models, points, quantities
 from splitbrain.experiments.define.spec.fields import MAX_SEED, settings_model
-from splitbrain.experiments.define.spec.file_model import FileModel, fields_of
+from splitbrain.experiments.define.spec.file_model import fields_of
 from splitbrain.experiments.define.spec.placement_checks import MAX_SERVICES
 from splitbrain.experiments.define.spec.schedule import MAX_STEPS, step_model
 from splitbrain.experiments.define.spec.schedule_checks import MAX_INJECTIONS
@@ -47,22 +47,15 @@ def _key_limits() -> Iterator[tuple[str, int]]:
     parts += [("cpu", models.CpuFile), ("chaos", step_model())]
     owners: dict[tuple[int, str], list[str]] = defaultdict(list)
     for name, model in parts:
-        for key, limit in _declared_maxima(model).items():
-            owners[limit, key].append(name)
+        for field in fields_of(model).values():
+            schema = field.kind.schema({})
+            limit = schema.get("anyOf", [schema])[0].get("maximum")
+            if limit not in (None, quantities.MAX_WHOLE):
+                owners[limit, field.name].append(name)
     rows: dict[int, list[str]] = defaultdict(list)
     for (limit, key), names in sorted(owners.items()):
         rows[limit].append(f"`{key}` of {'a workload' if 'workload' in names else ', '.join(names)}")
     yield from (("; ".join(keys), limit) for limit, keys in rows.items())
-
-
-def _declared_maxima(model: type[FileModel]) -> Mapping[str, int]:
-    maxima = {}
-    for field in fields_of(model).values():
-        schema = field.kind.schema({})
-        maximum = schema.get("anyOf", [schema])[0].get("maximum")
-        if maximum not in (None, quantities.MAX_WHOLE):
-            maxima[field.name] = maximum
-    return maxima
 
 
 def _products() -> Iterator[tuple[str, int | str]]:

@@ -8,7 +8,7 @@ from textwrap import dedent
 
 from splitbrain.experiments.views.reference.glossary import SettingRow
 
-_PAGES = Path(__file__).with_name("pages")
+PAGES = Path(__file__).with_name("pages")
 _CODE = re.compile(r"(`[^`]*`)")
 _SPECIAL = re.compile(r"(?<!\S)\*+\w[^*]*\*+|(?<=[^\s*])\*(?!\*)|<(?=[\w/])")  # emphasis first, so that it is skipped
 _ESCAPES = {"*": "\\*", "<": "&lt;"}
@@ -23,7 +23,7 @@ def page(title: str, *parts: str) -> str:
 
 def fill_page(name: str, **parts: str | Iterable[str]) -> str:
     """The page `pages/NAME.md`, with each `$key` replaced by its text or paragraphs. Raises KeyError for other keys."""
-    heading, _, body = (_PAGES / f"{name}.md").read_text(encoding="utf-8").partition("\n")
+    heading, _, body = (PAGES / f"{name}.md").read_text(encoding="utf-8").partition("\n")
     texts = {key: part if isinstance(part, str) else _join(part) for key, part in parts.items()}
     return page(heading.removeprefix("# "), Template(body).substitute(texts))
 

@@ -27,7 +27,9 @@ def metrics_md() -> str:
         names = code_list(metric.name for metric in METRICS.values() if metric.more == more)
         parts += [f"## {names}", escaped(textwrap.fill(more, WIDTH, break_on_hyphens=False))]
     reasons = code_list(sorted(error.removeprefix("refused: ") for error in PASSED_ON))
-    return fill_page("metrics", passed_on=reasons, metrics=parts, queries=list(_queries()), steps=list(_steps()))
+    steps = (f"-- {query.rows}\n{query.as_step}" for name, query in queries().items() if name not in METRICS)
+    steps_sql = "```sql\nWITH\n" + ",\n\n".join(steps) + "\n```"
+    return fill_page("metrics", passed_on=reasons, metrics=parts, queries=_queries(), steps=steps_sql)
 
 
 def _queries() -> Iterator[str]:
@@ -36,8 +38,3 @@ def _queries() -> Iterator[str]:
         if name in METRICS:
             yield escaped(textwrap.fill(f"**`{name}`**: {METRICS[name].formula}.", WIDTH, break_on_hyphens=False))
             yield f"```sql\n-- {query.rows}\n{query.sql}\n```"
-
-
-def _steps() -> Iterator[str]:
-    steps = (f"-- {query.rows}\n{query.as_step}" for name, query in queries().items() if name not in METRICS)
-    yield "```sql\nWITH\n" + ",\n\n".join(steps) + "\n```"

@@ -19,7 +19,6 @@ from pathlib import Path
 from textwrap import dedent
 from typing import NamedTuple
 
-BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _FENCED = re.compile(
     r"^(?: *<!-- test: (?P<mark>skip|long)\b[^\n]*-->\n+)? *```(?P<language>\w*)[^\n]*\n(?P<text>.*?)^ *```$",
     re.MULTILINE | re.DOTALL,

@@ -28,36 +28,28 @@ _LINKS: dict[type[Settings], str] = {
 
 
 def workload_settings_md() -> str:
-    """The page of the workloads."""
-    return fill_page("workload-settings", workloads=_workloads())
+    """The page of the workloads: the shared settings, then each workload with its own."""
+    parts = [
+        "## Settings of every workload",
+        "A workload's own table repeats one of these only if its meaning or default differs.",
+        settings_table(_rows(Workload)),
+    ]
+    for name, kind in (("retry", Retry), ("phases", Phase)):
+        parts += [f"### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), settings_table(_rows(kind))]
+    parts += ["## Settings of Maelstrom's workloads", settings_table(_rows(ProgramWorkload))]
+    return fill_page("workload-settings", workloads=[*parts, *_sections(glossary.workloads())])
 
 
 def system_settings_md() -> str:
-    """The page of the systems."""
-    return fill_page("system-settings", systems=_systems())
-
-
-def _workloads() -> Iterator[str]:
-    """The shared settings, then each workload with its own."""
-    yield "## Settings of every workload"
-    yield "A workload's own table repeats one of these only if its meaning or default differs."
-    yield _settings(Workload)
-    for name, kind in (("retry", Retry), ("phases", Phase)):
-        yield from (f"### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), _settings(kind))
-    yield from ("## Settings of Maelstrom's workloads", _settings(ProgramWorkload))
-    yield from _sections(glossary.workloads())
-
-
-def _systems() -> Iterator[str]:
-    """The shared settings, then each system with its own."""
+    """The page of the systems: the shared settings, then each system with its own."""
     with_mutants = code_list(term.name for term in glossary.systems() if "mutant" in (row.key for row in term.rows()))
-    yield (
+    parts = [
         "The key `mutant` runs a version with a known mistake, to see whether checkers find it. It takes "
         f"[a mutant's name](mutants.md) or `path/to/file.py:ClassName`. These systems have it: {with_mutants}."
-    )
+    ]
     for title, kind in reversed(SHARED.items()):
-        yield from (f"## {title}", _settings(kind))
-    yield from _sections(glossary.systems())
+        parts += [f"## {title}", settings_table(_rows(kind))]
+    return fill_page("system-settings", systems=[*parts, *_sections(glossary.systems())])
 
 
 def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
@@ -79,14 +71,10 @@ def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
         yield settings_table(rows)
 
 
-def _settings(kind: type[Settings]) -> str:
-    return settings_table(_rows(kind))
-
-
 def _rows(kind: type[Settings]) -> list[glossary.SettingRow]:
     """A class's settings, without those that it inherits unchanged from a class with a table."""
     bases: list[type[Settings]] = [*_LINKS, Workload]
     base = next((other for other in bases if other is not kind and issubclass(kind, other)), None)
     inherited = set(glossary.settings_rows(base)) if base else set()
-    rows = (row for row in glossary.settings_rows(kind) if row.key != "mutant")  # `_systems` explains that key
+    rows = (row for row in glossary.settings_rows(kind) if row.key != "mutant")  # the page explains that key once
     return [glossary.brief(row) for row in rows if row not in inherited]

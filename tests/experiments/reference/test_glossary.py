@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD
 from splitbrain.experiments.measure.workloads import WORKLOADS
-from splitbrain.experiments.views.reference import file_keys, glossary
+from splitbrain.experiments.views.reference import catalogue_uses, file_keys, glossary
 from splitbrain.experiments.views.report.run_page import BY_REGION
 from splitbrain.experiments.views.terminal.run_view import OPERATION_COLUMNS
 from splitbrain.experiments.views.terminal.services_table import COLUMNS
@@ -86,9 +86,9 @@ def test_every_setting_says_what_it_is_for_or_what_may_stand_there(kind: type) -
 
 
 def test_the_files_that_show_a_term() -> None:
-    assert any(path.endswith("split-brain.yaml") for path in glossary.shown_by("bully"))
-    assert any(path.endswith("raft-broken-quorum.yaml") for path in glossary.shown_by("commit-without-majority"))
-    assert list(glossary.shown_by("no such thing")) == []
+    assert any(path.endswith("split-brain.yaml") for path in catalogue_uses.shown_by("bully"))
+    assert any(path.endswith("raft-broken-quorum.yaml") for path in catalogue_uses.shown_by("commit-without-majority"))
+    assert list(catalogue_uses.shown_by("no such thing")) == []
 
 
 def test_a_catalogue_file_is_named_as_it_can_be_typed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
