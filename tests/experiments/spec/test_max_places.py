@@ -86,3 +86,11 @@ def test_a_scenario_may_have_the_name_of_the_limit(scenario):
     plans = plans_of(scenario, duration="2s", expect=["under max_places: availability >= 50%"])
     assert {"max_places", "kill"} <= {plan.scenario.name for plan in plans}
     assert not any(plan.scenario.places_in_all for plan in plans)
+
+
+def test_the_table_of_designs_names_those_that_ran_at_only_some_places(tmp_path):
+    file = tmp_path / "mine.yaml"
+    variants = {f"in-{count}": {"cluster": {"regions": REGIONS[:count]}} for count in (4, 5, 8)}
+    file.write_text(json.dumps(FILE | {"variants": variants, "scenarios": {"max_places": 2, "kill": KILL}}))
+    shown = " ".join(splitbrain("run", file, "--jobs", "1", store=tmp_path / "runs").out.split())
+    assert "2 of 5 places for in-5 and 2 of 8 places for in-8: kill." in shown
