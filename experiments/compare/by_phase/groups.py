@@ -70,8 +70,10 @@ def group_rows(sides: Mapping[str, Matched], titles: Mapping[str, str]) -> tuple
         groups = list(_groups(matched, by_seed))
         for in_fault in (False, True):
             members = [group for group in groups if group.users.in_fault == in_fault]
-            family = _Family(members, matched, by_seed, pair_count=len(sides))
-            rows += [with_unanswered(row, matched, titles) for row in family.rows(letter)]
+            family = _Family(members, by_seed, pair_count=len(sides))
+            for group in members:
+                if row := family.row(group, letter):
+                    rows.append(with_unanswered(row, matched, titles))
     return tuple(sorted(rows, key=weighted_levels, reverse=True))
 
 
@@ -120,9 +122,8 @@ def _has_enough_operations(metric: str, users: PhaseUsers, matched: Matched, val
 class _Family:
     """Groups that are tested together, of one side against the baseline."""
 
-    def __init__(self, groups: Sequence[_Group], matched: Matched, by_seed: BySeed, *, pair_count: int) -> None:
+    def __init__(self, groups: Sequence[_Group], by_seed: BySeed, *, pair_count: int) -> None:
         self.groups = groups
-        self.matched = matched
         self.by_seed = by_seed
         self.pair_count = pair_count  # all pairs that are tested: one for each side at each point
         self.noise: dict[str, Noise] = {}
@@ -130,16 +131,13 @@ class _Family:
             levels = [group.levels for group in groups if group.metric == metric]
             self.noise[metric] = Noise(levels, is_controlled=by_seed.is_controlled, least=LARGE)
         self.phase_count = len({group.users.phase for group in groups})
-        self.seed_count = min(len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
+        self.seed_count = min(len({run.plan.seed for run in runs}) for runs in (by_seed.matched.a, by_seed.matched.b))
 
-    def rows(self, letter: str) -> Iterator[MetricRow]:
-        for group in self.groups:
-            if gap_of(group.levels, by_pairs=self.matched.paired) and (row := self._row(group, letter)):
-                yield row
-
-    def _row(self, group: _Group, letter: str) -> MetricRow | None:
-        """The row of a group whose seeds all moved in one direction; None if that shows nothing."""
-        metric = measured(group.users.metric(group.metric), letter, self.matched, self.by_seed)
+    def row(self, group: _Group, letter: str) -> MetricRow | None:
+        """The row of a group; None unless its seeds all moved in one direction, and that shows something."""
+        if not gap_of(group.levels, by_pairs=self.by_seed.paired):
+            return None
+        metric = measured(group.users.metric(group.metric), letter, self.by_seed)
         estimated = metric.found
         if estimated is None or abs(estimated.change) < metric.least:
             return None

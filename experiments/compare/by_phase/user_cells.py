@@ -49,9 +49,7 @@ class PhaseCell(NamedTuple):
     @property
     def mark(self) -> str:
         """One of "better", "worse" and ""."""
-        if self.change is None:
-            return ""
-        return _mark_of(self.change)
+        return _mark_of(self.change) if self.change else ""
 
     @property
     def is_probable(self) -> bool:
@@ -81,37 +79,25 @@ class PhaseCells:
         return self._cache[groups]
 
     def _new_cells(self, groups: Groups) -> tuple[PhaseCell, ...]:
-        sources = self._source_groups(groups)
+        larger_groups = _larger_groups(groups)
+        # The larger groups that have exactly the users of the row: eu, for eu reads and eu writes.
+        wholes = [larger for larger in larger_groups if self._members_of(larger) == set(groups)]
+        measured_wholes = [whole for whole in wholes if whole in self._spreads]
+        sources = measured_wholes[:1] or groups
         spreads = []
         for letter in self._letters:
             spreads.append(_combined([self._spreads[group].get(letter) for group in sources]))
+
         cells = []
         for letter, spread in zip(self._letters, spreads, strict=True):
-            cells.append(PhaseCell(spread, self._change_of_cell(groups, letter, baseline=spreads[0], spread=spread)))
+            own_changes = self._changes_of((*wholes, *groups), letter)
+            change = self._first_marking(own_changes, spreads[0], spread)
+            # A latency is merely `changed` if it looks faster for lack of answers. No larger group overrules that.
+            is_merely_changed = any("changed" in (row.looks, row.word) for row in own_changes)
+            if not change and not is_merely_changed:
+                change = self._first_marking(self._changes_of(larger_groups, letter), spreads[0], spread)
+            cells.append(PhaseCell(spread, change))
         return tuple(cells)
-
-    def _source_groups(self, groups: Groups) -> Groups:
-        """The groups that give a row its value: one that it makes up, if that was measured; else its own."""
-        for whole in self._groups_made_up_by(groups):
-            if whole in self._spreads:
-                return (whole,)
-        return groups
-
-    def _change_of_cell(
-        self, groups: Groups, letter: str, *, baseline: OverSeeds | None, spread: OverSeeds | None
-    ) -> MetricRow | None:
-        """The change that marks a row's cell on one side: one of its own, or else one of a larger group."""
-        own_changes = self._changes_of((*self._groups_made_up_by(groups), *groups), letter)
-        if marking := self._first_marking(own_changes, baseline, spread):
-            return marking
-        # A latency is merely `changed` if it looks faster because less was answered. No larger group overrules that.
-        if any("changed" in (change.looks, change.word) for change in own_changes):
-            return None
-        return self._first_marking(self._changes_of(_larger_groups(groups), letter), baseline, spread)
-
-    def _groups_made_up_by(self, groups: Groups) -> list[PhaseUsers]:
-        """The larger groups that have exactly the users of a row: eu, for eu reads and eu writes."""
-        return [larger for larger in _larger_groups(groups) if self._members_of(larger) == set(groups)]
 
     def _members_of(self, larger: PhaseUsers) -> set[PhaseUsers]:
         return {group for group in self.smallest_groups if larger in group.larger_groups}

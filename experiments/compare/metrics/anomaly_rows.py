@@ -80,7 +80,7 @@ def _measured_at_worst_point(anomaly: AnomalyKind, letter: str, matched: Matched
 
 def _measured(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMetric:
     metric = Metric(anomaly.name, "count", anomaly.title, lambda _: None, better="lower", is_anomaly=True)
-    return measured_values(metric, letter, matched, BySeed(matched), *counts_of(anomaly, matched))
+    return measured_values(metric, letter, BySeed(matched), *counts_of(anomaly, matched))
 
 
 def _is_in_doubt(anomaly: AnomalyKind, matched: Matched) -> bool:

@@ -5,13 +5,20 @@ metric can only be classified once all of its family are measured.
 """
 
 from collections.abc import Sequence
-from math import log1p
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.comparison import UNDECIDED, MetricRow, Word
-from splitbrain.experiments.compare.metrics.estimate import ALPHA, FEWEST, Estimate, holm, runs_needed, two_modes_p
+from splitbrain.experiments.compare.metrics.estimate import (
+    ALPHA,
+    FEWEST,
+    Estimate,
+    holm,
+    runs_needed,
+    share_as_change,
+    two_modes_p,
+)
 
 LEAST_SHARE = 0.05  # the smallest change that matters, for metrics whose row has none
 
@@ -50,8 +57,10 @@ def classified_rows(family: Sequence[MeasuredMetric], *, other_tests: int, stric
         if metric.found is None:  # its word is final
             rows.append(row)
             continue
-        if metric.found.p is None:
-            row = _without_interval(row, needed=fewest_seeds)
+        if metric.found.p is None and min(row.seeds_a, row.seeds_b) == 1:
+            row = replace(row, word="no noise estimate")
+        elif metric.found.p is None:
+            row = replace(row, word="too few runs to say", needed=fewest_seeds)
         else:
             p_holm = max(next(adjusted_p_values), two_modes_p(row.seeds_a, row.seeds_b) * side_count)
             row = _classified(metric, p_holm=min(1.0, p_holm * stricter), alpha=alpha_of_one_test)
@@ -77,7 +86,7 @@ def _classified(metric: MeasuredMetric, *, p_holm: float, alpha: float) -> Metri
     effect = abs(estimated.change)
     seeds = min(row.seeds_a, row.seeds_b)
     # If any change matters, `metric.least` is 0, and no interval could ever lie within it.
-    least = metric.least or _default_least(estimated)
+    least = metric.least or share_as_change(LEAST_SHARE, estimated)
     is_interval_within_least = -least < estimated.low and estimated.high < least
 
     if p_holm <= ALPHA:
@@ -102,11 +111,6 @@ def _classified(metric: MeasuredMetric, *, p_holm: float, alpha: float) -> Metri
     return replace(row, word="too few runs to say", needed=needed)
 
 
-def _default_least(estimated: Estimate) -> float:
-    """LEAST_SHARE on the scale of the estimate."""
-    return log1p(LEAST_SHARE) if estimated.method == "logs" else LEAST_SHARE * abs(estimated.a)
-
-
 def _seeds_needed(estimated: Estimate, changes: Sequence[float], *, seeds: int, alpha: float) -> int | None:
     """The seeds per side needed to detect the first of these changes for which `seeds` are too few."""
     for change in changes:
@@ -114,12 +118,6 @@ def _seeds_needed(estimated: Estimate, changes: Sequence[float], *, seeds: int, 
         if needed is None or needed > seeds:
             return needed
     return seeds + 1
-
-
-def _without_interval(row: MetricRow, *, needed: int) -> MetricRow:
-    if min(row.seeds_a, row.seeds_b) == 1:
-        return replace(row, word="no noise estimate")
-    return replace(row, word="too few runs to say", needed=needed)
 
 
 def _with_untested_evidence(row: MetricRow, metric: MeasuredMetric, word: Word) -> MetricRow:

@@ -11,8 +11,10 @@ Source: Welch, "The generalization of Student's problem when several different p
 Biometrika 34, 1947; Georges, Buytaert and Eeckhout, "Statistically rigorous Java performance evaluation", OOPSLA 2007.
 """
 
+from bisect import bisect_left
 from collections.abc import Sequence
-from math import exp, fsum, inf, isfinite, log, sqrt
+from math import exp, fsum, inf, isfinite, log, log1p, sqrt
+from statistics import fmean
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.metrics.student import quantile, two_sided_p
@@ -64,11 +66,11 @@ def estimate(values: Values, *, method: Method) -> Estimate:
     if method == "logs":
         a, b = list(map(log, a)), list(map(log, b))
     rounding = ROUNDING * max(1.0, *map(abs, a), *map(abs, b))
-    change = _mean(b) - _mean(a)
+    change = fmean(b) - fmean(a)
     result = Estimate(
         method=method,
-        a=_mean(a),
-        b=_mean(b),
+        a=fmean(a),
+        b=fmean(b),
         change=change if abs(change) > rounding else 0.0,
         low=-inf,
         high=inf,
@@ -208,25 +210,24 @@ def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int |
         while _p_without_variance(count, count, paired=found.paired) > alpha:
             count += 1
         return count
+    spread = found.spread
+
+    def is_enough(count: int) -> bool:
+        df = found.df_a_run * (count - 1)
+        return (quantile(1 - alpha / 2, df) + quantile(POWER, df)) * spread / sqrt(count) <= least
+
     # Double the count until it is enough, and then bisect.
-    low, high = 1, 2
-    while not _is_enough(high, found, least, alpha):
-        low, high = high, high * 2
-        if high > MOST_RUNS:
+    enough = 2
+    while not is_enough(enough):
+        enough *= 2
+        if enough > MOST_RUNS:
             return None
-    while high - low > 1:
-        middle = (low + high) // 2
-        if _is_enough(middle, found, least, alpha):
-            high = middle
-        else:
-            low = middle
-    return high
+    return bisect_left(range(enough), True, lo=enough // 2 + 1, key=is_enough)
 
 
-def _is_enough(count: int, estimated: Estimate, least: float, alpha: float) -> bool:
-    df = estimated.df_a_run * (count - 1)
-    assert estimated.spread is not None
-    return (quantile(1 - alpha / 2, df) + quantile(POWER, df)) * estimated.spread / sqrt(count) <= least
+def share_as_change(share: float, found: Estimate) -> float:
+    """A change by a share of side a's value, on the scale of the estimate."""
+    return log1p(share) if found.method == "logs" else share * abs(found.a)
 
 
 def as_ratio(change: float) -> float | None:
@@ -248,10 +249,6 @@ def holm(p_values: Sequence[float]) -> list[float]:
     return adjusted
 
 
-def _mean(values: Sequence[float]) -> float:
-    return fsum(values) / len(values)
-
-
 def _variance(values: Sequence[float]) -> float:
-    mean = _mean(values)
+    mean = fmean(values)
     return fsum((value - mean) ** 2 for value in values) / (len(values) - 1)

@@ -1,7 +1,7 @@
 """Measures one metric on two sides: its medians, and the estimate of its change. `classification.py` gives the word."""
 
 from collections.abc import Iterable, Sequence
-from math import isfinite, log, log1p
+from math import isfinite, log
 
 from msgspec.structs import replace
 
@@ -16,6 +16,7 @@ from splitbrain.experiments.compare.metrics.estimate import (
     disagree,
     estimate,
     ratio_bounds,
+    share_as_change,
 )
 from splitbrain.experiments.compare.metrics.medians import bounds_of, with_medians
 from splitbrain.experiments.compare.metrics.one_sided import Counts, is_new_anomaly, is_new_staleness
@@ -31,12 +32,10 @@ from splitbrain.experiments.results.store import StoredRun
 OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
 
 
-def measured(
-    name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False, is_named: bool = False
-) -> MeasuredMetric:
+def measured(name: str, letter: str, by_seed: BySeed, *, shown: bool = False, is_named: bool = False) -> MeasuredMetric:
     """A metric's values on both sides and the estimate of their difference. `is_named`: by the user's `--metric`."""
-    per_run_a = values_of(name, matched.a)
-    per_run_b = values_of(name, matched.b)
+    matched = by_seed.matched
+    per_run_a, per_run_b = values_of(name, matched.a), values_of(name, matched.b)
     metric = metric_definition(name)._replace(name=name)
     is_user_defined = bool(own_among([name]))
     if is_user_defined:
@@ -45,18 +44,11 @@ def measured(
         metric = metric._replace(better=better_direction(name, plans, per_seed, is_named=is_named))
         if metric.better and is_named:
             metric = metric._replace(least=LEAST_SHARE)
-    return measured_values(metric, letter, matched, by_seed, per_run_a, per_run_b, shown=shown)
+    return measured_values(metric, letter, by_seed, per_run_a, per_run_b, shown=shown)
 
 
 def measured_values(
-    metric: Metric,
-    letter: str,
-    matched: Matched,
-    by_seed: BySeed,
-    per_run_a: Counts,
-    per_run_b: Counts,
-    *,
-    shown: bool = True,
+    metric: Metric, letter: str, by_seed: BySeed, per_run_a: Counts, per_run_b: Counts, *, shown: bool = True
 ) -> MeasuredMetric:
     """Like `measured`, but the caller gives the value of each run of either side. The metric's name may have labels.
 
@@ -66,6 +58,7 @@ def measured_values(
     3. A lower bound leaves the change open, even if that bound is 0.
     4. Neither side ever has this anomaly, or stale reads.
     """
+    matched = by_seed.matched
     row = _row_without_values(metric, letter, shown=shown)
     method = _method(metric, (*per_run_a, *per_run_b))
     spread_a = by_seed.a.spread(per_run_a, method=method, bounds=bounds_of(metric.name, matched.a))
@@ -76,11 +69,13 @@ def measured_values(
     if not (spread_a and spread_b and has_seeds_to_compare):
         return _untested(_not_compared(with_medians(row, spread_a, spread_b), matched))
 
-    note = _unused_runs_note(used=used_runs_a + used_runs_b, total=len(per_run_a) + len(per_run_b))
+    run_count = len(per_run_a) + len(per_run_b)
+    unused = run_count - used_runs_a - used_runs_b
+    note = f"tested without {unused} of {run_count} runs, for lack of values" if unused else ""
     estimated = estimate(per_seed, method=method)
     row = _with_estimate(replace(row, note=note, runs_a=used_runs_a, runs_b=used_runs_b), estimated, per_seed)
     row = with_medians(row, spread_a, spread_b)
-    least = _least(metric, estimated)
+    least = metric.least if metric.least_is == "absolute" else share_as_change(metric.least, estimated)
 
     has_same_values = not estimated.change and list(per_seed.a) == list(per_seed.b)
     if has_same_values and is_identical(matched):
@@ -109,12 +104,6 @@ def _row_without_values(metric: Metric, letter: str, *, shown: bool) -> MetricRo
     )  # fmt: skip
 
 
-def _unused_runs_note(*, used: int, total: int) -> str:
-    """`tested without 2 of 10 runs, for lack of values`; empty if all runs were used."""
-    unused = total - used
-    return f"tested without {unused} of {total} runs, for lack of values" if unused else ""
-
-
 def _never_occurs(metric: Metric, per_seed: Values, estimated: Estimate) -> bool:
     """Whether a metric of an anomaly or of stale reads is 0 in every seed, and the seeds are enough for a test."""
     is_usually_zero = metric.is_anomaly or is_about_staleness(metric)
@@ -129,10 +118,11 @@ def _untested(row: MetricRow) -> MeasuredMetric:
 
 def _is_counterexample(metric: Metric, matched: Matched, per_run_a: Counts, per_run_b: Counts) -> bool:
     """Whether only one side has this anomaly, or stale reads."""
-    if is_about_staleness(metric):
-        share_metric = metric.name if metric.is_stale_share else "stale_reads_share"
-        return _is_new_staleness(share_metric, matched, per_run_a, per_run_b)
-    return metric.is_anomaly and is_new_anomaly(matched, per_run_a, per_run_b)
+    if not is_about_staleness(metric):
+        return metric.is_anomaly and is_new_anomaly(matched, per_run_a, per_run_b)
+    share_metric = metric.name if metric.is_stale_share else "stale_reads_share"
+    a, b = _stale_reads(share_metric, matched.a, per_run_a), _stale_reads(share_metric, matched.b, per_run_b)
+    return is_new_staleness(matched, a, b, shares=values_of(share_metric, (*matched.a, *matched.b)))
 
 
 def is_about_staleness(metric: Metric) -> bool:
@@ -140,20 +130,15 @@ def is_about_staleness(metric: Metric) -> bool:
     return metric.is_stale_share or MetricName.parse(metric.name).metric in OF_STALE_READS
 
 
-def _is_new_staleness(share_metric: str, matched: Matched, per_run_a: Counts, per_run_b: Counts) -> bool:
+def _stale_reads(share_metric: str, runs: Sequence[StoredRun], values: Counts) -> Counts:
     """Metrics have only the share of stale reads, so their number is taken as that share of all answers."""
-
-    def stale_reads(runs: Sequence[StoredRun], values: Counts) -> Counts:
-        counts: list[float | None] = []
-        for value, share, answers in zip(values, values_of(share_metric, runs), values_of("ok", runs), strict=True):
-            if value:
-                counts.append(max(1, (share or 0) * (answers or 0)))
-            else:
-                counts.append(value)  # 0, or None if it is not known
-        return counts
-
-    a, b = stale_reads(matched.a, per_run_a), stale_reads(matched.b, per_run_b)
-    return is_new_staleness(matched, a, b, shares=values_of(share_metric, (*matched.a, *matched.b)))
+    counts: list[float | None] = []
+    for value, share, answers in zip(values, values_of(share_metric, runs), values_of("ok", runs), strict=True):
+        if value:
+            counts.append(max(1, (share or 0) * (answers or 0)))
+        else:
+            counts.append(value)  # 0, or None if it is not known
+    return counts
 
 
 def _is_open_ended(spread_a: OverSeeds, spread_b: OverSeeds, estimated: Estimate, *, least: float) -> bool:
@@ -191,13 +176,6 @@ def _method(metric: Metric, values: Iterable[float | None]) -> Method:
     """Use logs, except for metrics with an absolute threshold and for values that aren't positive."""
     positive = all(value is None or value > 0 for value in values)
     return "logs" if positive and metric.least_is == "share" else "differences"
-
-
-def _least(metric: Metric, estimated: Estimate) -> float:
-    """The smallest change that matters, on the scale of the estimate."""
-    if metric.least_is == "absolute":
-        return metric.least
-    return log1p(metric.least) if estimated.method == "logs" else metric.least * abs(estimated.a)
 
 
 def _with_estimate(row: MetricRow, estimated: Estimate, values: Values) -> MetricRow:

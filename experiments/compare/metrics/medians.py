@@ -3,15 +3,12 @@
 from collections import Counter
 from collections.abc import Sequence
 
-import msgspec
+from msgspec.structs import replace
 
 from splitbrain.experiments.compare.comparison import MetricRow, WorstOutage
-from splitbrain.experiments.compare.words import precise_text
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound, may_be_bound, worst_outage
-from splitbrain.experiments.measure.over_seeds import OverSeeds, by_first_leader, leader_groups_text, over_seeds
+from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.results.store import StoredRun
-
-BY_LEADER = "it depends on the first leader's region"
 
 
 def bounds_of(name: str, runs: Sequence[StoredRun]) -> list[bool]:
@@ -23,21 +20,13 @@ def bounds_of(name: str, runs: Sequence[StoredRun]) -> list[bool]:
 
 def with_medians(row: MetricRow, a: OverSeeds | None, b: OverSeeds | None) -> MetricRow:
     """The row with both sides' medians, and the change between them unless one is a bound."""
-    row = msgspec.structs.replace(row, a=a.median if a else None, b=b.median if b else None, spread_a=a, spread_b=b)
+    row = replace(row, a=a.median if a else None, b=b.median if b else None, spread_a=a, spread_b=b)
     if a is None or b is None or not row.method:
         return row
     if a.median_is_bound or b.median_is_bound:
-        return msgspec.structs.replace(row, low=None, high=None, difference_low=None, difference_high=None)
+        return replace(row, low=None, high=None, difference_low=None, difference_high=None)
     difference = b.median - a.median if row.method == "differences" else None
-    return msgspec.structs.replace(row, ratio=b.median / a.median if a.median > 0 else None, difference=difference)
-
-
-def leader_note(row: MetricRow, title: str, runs: Sequence[StoredRun], values: Sequence[float | None]) -> str:
-    """A note if a side's values fall into groups by the region of the first leader."""
-    leaders = [run.summary.first_leader if run.summary else None for run in runs]
-    groups = by_first_leader(values, leaders, bounds_of(row.name, runs))
-    text = leader_groups_text(groups, lambda value: precise_text(value, row.unit))
-    return f"on {title} {BY_LEADER}: {text}" if groups else ""
+    return replace(row, ratio=b.median / a.median if a.median > 0 else None, difference=difference)
 
 
 def outage_of(runs: Sequence[StoredRun]) -> WorstOutage | None:

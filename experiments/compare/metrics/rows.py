@@ -7,11 +7,13 @@ from msgspec.structs import replace
 from splitbrain.experiments.compare.comparison import CHANGES, ORDER, MetricRow
 from splitbrain.experiments.compare.metrics.classification import MeasuredMetric, classified_rows, joined_notes
 from splitbrain.experiments.compare.metrics.measuring import measured
-from splitbrain.experiments.compare.metrics.medians import bounds_of, leader_note
+from splitbrain.experiments.compare.metrics.medians import bounds_of
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
 from splitbrain.experiments.compare.metrics.unanswered import with_unanswered
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, is_identical
+from splitbrain.experiments.compare.words import precise_text
 from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.over_seeds import by_first_leader, leader_groups_text
 from splitbrain.experiments.results.store import StoredRun
 
 # The metrics of `labelled_rows`.
@@ -99,7 +101,7 @@ def _all_measured(
         if earlier and earlier.row.method:  # a row without a method has a note that holds only for its own name
             yield earlier._replace(row=replace(earlier.row, name=name))
         else:
-            known[key] = measured(name, letter, matched, by_seed, shown=name in shown, is_named=name in named)
+            known[key] = measured(name, letter, by_seed, shown=name in shown, is_named=name in named)
             yield known[key]
 
 
@@ -120,8 +122,10 @@ def _with_leaders(row: MetricRow, matched: Matched, titles: Mapping[str, str]) -
     """Say if the first leader's region explains the noise. More seeds would then measure only how often each leads."""
     notes = []
     for letter, runs in ((BASELINE, matched.a), (row.of, matched.b)):
-        if note := leader_note(row, titles.get(letter, letter), runs, values_of(row.name, runs)):
-            notes.append(note)
+        leaders = [run.summary.first_leader if run.summary else None for run in runs]
+        if groups := by_first_leader(values_of(row.name, runs), leaders, bounds_of(row.name, runs)):
+            text = leader_groups_text(groups, lambda value: precise_text(value, row.unit))
+            notes.append(f"on {titles.get(letter, letter)} it depends on the first leader's region: {text}")
     if not notes or row.word == "identical":
         return row
     return replace(row, needed=None, depends_on_leader=True, note=joined_notes(row.note, *notes))

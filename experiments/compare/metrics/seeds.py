@@ -85,23 +85,23 @@ class BySeed:
     def __init__(self, matched: Matched) -> None:
         self.a = SideBySeed(matched.a, matched.shared)
         self.b = SideBySeed(matched.b, matched.shared)
+        self.matched = matched
         self.paired = matched.paired
         self.is_controlled = matched.is_controlled
-        self._matched = matched
         self._for_performance = matched.for_performance()
 
     def for_performance(
         self, a: Sequence[float | None], b: Sequence[float | None]
     ) -> tuple[Sequence[float | None], Sequence[float | None]]:
         """The values of both sides' runs, with None for those that `Matched.for_performance` leaves out."""
-        if self._for_performance is self._matched:
+        if self._for_performance is self.matched:
             return a, b
         kept = {run.origin.run for run in (*self._for_performance.a, *self._for_performance.b)}
 
         def of_kept(values: Sequence[float | None], runs: Sequence[StoredRun]) -> list[float | None]:
             return [value if run.origin.run in kept else None for value, run in zip(values, runs, strict=True)]
 
-        return of_kept(a, self._matched.a), of_kept(b, self._matched.b)
+        return of_kept(a, self.matched.a), of_kept(b, self.matched.b)
 
     def reduce(self, a: Sequence[float | None], b: Sequence[float | None], *, method: Method) -> Reduced:
         """The sides' values in the order of their seeds; both are empty if no matrix point has a value on both sides.

@@ -94,12 +94,8 @@ def _stored_name(text: str, available: Sequence[str]) -> str:
     if (name := reference.name + reference.labels) in available:
         return name
     problem = f"--metric {text}: no run has a value"
-    if reference.labels and (labelled := _with_labels(reference.name, available)):
+    parsed_names = map(MetricName.parse, available)
+    labelled = [str(parsed) for parsed in parsed_names if parsed.metric == reference.name and parsed.labels]
+    if reference.labels and labelled:
         problem += f"; {did_you_mean(name, labelled)}"
     raise BadRequest(problem)
-
-
-def _with_labels(metric: str, available: Sequence[str]) -> list[str]:
-    """The available names of a metric that have labels."""
-    names = map(MetricName.parse, available)
-    return [str(name) for name in names if name.metric == metric and name.labels]

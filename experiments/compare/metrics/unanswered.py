@@ -87,9 +87,7 @@ def _is_noise(difference: float, shares: Values) -> bool:
     estimated = estimate(shares, method="differences")
     if estimated.same:
         return False  # every seed shows the same difference, so there is no noise
-    if estimated.p is None:
-        return False  # too few seeds for a test
-    return estimated.p > ALPHA
+    return estimated.p is not None and estimated.p > ALPHA  # there is no p with too few seeds for a test
 
 
 def _can_move_median(shares: tuple[float, float], *, medians_ms: tuple[float, float]) -> bool:

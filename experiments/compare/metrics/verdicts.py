@@ -7,12 +7,13 @@ one family with the metrics.
 Source: Fisher's exact test, and for pairs the sign test (McNemar, Psychometrika 12, 1947).
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from math import comb
 from statistics import fmean
-from typing import Literal
+from typing import Literal, get_args
 
-import msgspec
+from msgspec.structs import replace
 
 from splitbrain.experiments.compare.comparison import JudgedRow, JudgedWord, Valid
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
@@ -20,7 +21,8 @@ from splitbrain.experiments.compare.metrics.one_sided import differ_in_design
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.results.store import StoredRun
 
-JUDGED_ORDER: tuple[JudgedWord, ...] = ("worse", "better", "unknown", "same", "not comparable")
+JUDGED_ORDER: tuple[JudgedWord, ...] = get_args(JudgedWord)
+_Kind = Literal["check", "expect"]
 _Verdicts = Sequence[tuple[int, Valid]]  # for one side: (seed, verdict) of each run that has the verdict
 
 
@@ -40,34 +42,34 @@ def matched_rows(matched: Mapping[str, Matched], *, other_tests: int = 0) -> Ite
 
 def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
     """The rows of one side, classified as if each test were significant; `_corrected` revises those that are not."""
-    for kind, verdicts_of_run in _VERDICTS_OF_RUN_BY_KIND.items():
-        baseline = _verdicts_by_name(matched.a, verdicts_of_run)
-        side = _verdicts_by_name(matched.b, verdicts_of_run)
-        for name in baseline | side:
-            a, b = baseline.get(name, []), side.get(name, [])
-            counts_a, counts_b = _counts(a), _counts(b)
-            word = _change_ignoring_chance(counts_a, counts_b)
-            p = None
-            is_violated_on_both = "false" in counts_a and "false" in counts_b
-            varies_within_a_side = len(counts_a) > 1 or len(counts_b) > 1
-            if is_violated_on_both and varies_within_a_side:
-                word, p = tested_violations(a, b, paired=matched.paired)
-            elif word in ("worse", "better") and not _is_counterexample(kind, matched):
-                _, p = tested_violations(a, b, paired=matched.paired)
-            yield JudgedRow(
-                name=name, kind=kind, of=letter, a=_verdict_of_side(counts_a), b=_verdict_of_side(counts_b), word=word,
-                counts_a=counts_a, counts_b=counts_b, p=p,
-            )  # fmt: skip
+    baseline, side = _verdicts_by_name(matched.a), _verdicts_by_name(matched.b)
+    for kind, name in baseline | side:
+        a, b = baseline.get((kind, name), []), side.get((kind, name), [])
+        counts_a, counts_b = _counts(a), _counts(b)
+        before, after = _verdict_of_side(counts_a), _verdict_of_side(counts_b)
+        word = _change_ignoring_chance(before, after)
+        p = None
+        varies_within_a_side = len(counts_a) > 1 or len(counts_b) > 1
+        if before is False and after is False and varies_within_a_side:
+            word, p = tested_violations(a, b, paired=matched.paired)
+        elif word in ("worse", "better") and not _is_counterexample(kind, matched):
+            _, p = tested_violations(a, b, paired=matched.paired)
+        yield JudgedRow(
+            name=name, kind=kind, of=letter, a=before, b=after, word=word, counts_a=counts_a, counts_b=counts_b, p=p
+        )
 
 
-def _verdicts_by_name(
-    runs: Sequence[StoredRun], verdicts_of_run: Callable[[StoredRun], dict[str, Valid]]
-) -> dict[str, list[tuple[int, Valid]]]:
-    """For each checker or expectation, the seed and the verdict of each run that has it."""
-    verdicts: dict[str, list[tuple[int, Valid]]] = {}
+def _verdicts_by_name(runs: Sequence[StoredRun]) -> dict[tuple[_Kind, str], list[tuple[int, Valid]]]:
+    """For each checker and expectation, the seed and the verdict of each run that has it."""
+    verdicts: dict[tuple[_Kind, str], list[tuple[int, Valid]]] = {}
     for run in runs:
-        for name, valid in verdicts_of_run(run).items():
-            verdicts.setdefault(name, []).append((run.plan.seed, valid))
+        if run.summary is None:
+            continue
+        for name, verdict in run.summary.verdicts.items():
+            verdicts.setdefault(("check", name), []).append((run.plan.seed, verdict.valid))
+        distinct_lines = {line.text: line.holds for line in run.summary.expect}
+        for text, holds in distinct_lines.items():
+            verdicts.setdefault(("expect", text), []).append((run.plan.seed, holds))
     return verdicts
 
 
@@ -114,31 +116,13 @@ def _corrected(row: JudgedRow, tests: int) -> JudgedRow:
     if row.p is None or row.p * tests <= ALPHA:
         return row
     if row.a is False and row.b is False:
-        return msgspec.structs.replace(row, word="same")
-    return msgspec.structs.replace(row, word="unknown", note="may be chance")
-
-
-def _checks(run: StoredRun) -> dict[str, Valid]:
-    return {name: verdict.valid for name, verdict in run.summary.verdicts.items()} if run.summary else {}
-
-
-def _expectations(run: StoredRun) -> dict[str, Valid]:
-    return {line.text: line.holds for line in run.summary.expect} if run.summary else {}
-
-
-_VERDICTS_OF_RUN_BY_KIND: Mapping[Literal["check", "expect"], Callable[[StoredRun], dict[str, Valid]]] = {
-    "check": _checks,
-    "expect": _expectations,
-}
+        return replace(row, word="same")
+    return replace(row, word="unknown", note="may be chance")
 
 
 def _counts(verdicts: _Verdicts) -> dict[str, int]:
     """The number of runs with each verdict, by "true", "false" and "unknown"; empty if no run has one."""
-    counts: dict[str, int] = {}
-    for _, valid in verdicts:
-        key = str(valid).lower()
-        counts[key] = counts.get(key, 0) + 1
-    return counts
+    return dict(Counter(str(valid).lower() for _, valid in verdicts))
 
 
 def _verdict_of_side(counts: Mapping[str, int]) -> Valid:
@@ -150,9 +134,8 @@ def _verdict_of_side(counts: Mapping[str, int]) -> Valid:
     return "unknown" if "unknown" in counts else True
 
 
-def _change_ignoring_chance(counts_a: Mapping[str, int], counts_b: Mapping[str, int]) -> JudgedWord:
+def _change_ignoring_chance(before: Valid, after: Valid) -> JudgedWord:
     """A new violation is worse, and two sides that both have one are the same."""
-    before, after = _verdict_of_side(counts_a), _verdict_of_side(counts_b)
     if before is None or after is None:
         return "not comparable"
     if after is False:
