@@ -4,7 +4,7 @@ A side is a set of runs. The first side is the baseline, with which each other s
 all runs alike and give the sides titles, pair their runs, test the pairs, and add the tables and notes that views show.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -17,14 +17,12 @@ from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics, shown_metrics
 from splitbrain.experiments.compare.parts import Scope
 from splitbrain.experiments.compare.sides.all_pairs import AllPairs, identical_scenarios, pair_sides
-from splitbrain.experiments.compare.sides.pairing import (
-    ComparableSide,
-    Runs,
-)
+from splitbrain.experiments.compare.sides.json_titles import released_titles
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, Runs, without_baselines
+from splitbrain.experiments.compare.sides.parameters import differences
 from splitbrain.experiments.compare.sides.prepared import prepare
-from splitbrain.experiments.compare.sides.scenarios import (
-    shown_tables,
-)
+from splitbrain.experiments.compare.sides.scenarios import shown_tables, tables_of_sides
+from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.compare.tested import tested_comparison
 from splitbrain.experiments.measure.metrics.phases import faults_among
 from splitbrain.experiments.results.harms.cells.statements import untested_count
@@ -71,35 +69,47 @@ def compare_sides(
         BadRequest: a side has no run that can be compared, or a metric is in no run.
         StoreError: a history can't be read.
     """
-    prepared = prepare(sides, pooled=pooled, for_json=for_json)
-    all_pairs = pair_sides(prepared.sides, prepared.scenario_tables, pooled=pooled)
+    measured, release_notes = prepare(sides)
+    scenario_tables = {} if pooled else tables_of_sides(measured)
+    names = name_sides([Runs(side.name, runs) for side, runs in measured])
+
+    # A run that was made only to measure the harms of others has now served, and is not compared itself.
+    compared = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
+    differs = differences({side.letter: runs for side, runs in compared})
+    json_titles = released_titles(compared, differs)
+    compared = _with_titles(compared, json_titles.values() if for_json else names.screen_titles)
+
+    all_pairs = pair_sides(compared, scenario_tables, pooled=pooled)
     shown = shown_metrics(all_pairs.runs, metrics, every=every, labelled=labelled)
     scope = Scope(
-        titles={side.letter: side.title for side, _ in prepared.sides},
+        titles={side.letter: side.title for side, _ in compared},
         shown=shown,
         judges_users=not metrics,
         with_shift=with_shift,
         brief=brief,
         voting=shown if every or labelled else judged_metrics(all_pairs.runs),
         named=metrics,
-        has_scenarios=bool(prepared.scenario_tables),
+        has_scenarios=bool(scenario_tables),
         identical_points=[] if with_identical else identical_scenarios(all_pairs),
     )
-    comparison = tested_comparison(all_pairs, scope)
-    comparison = _with_harms(comparison, all_pairs, scope)
+    comparison = _with_harms(tested_comparison(all_pairs, scope), all_pairs, scope)
     return replace(
         comparison,
         heading=_heading(all_pairs.runs, comparison.harms),
-        differs=prepared.differs,
-        names=prepared.names,
-        released_titles=prepared.json_titles,
-        runs=prepared.all_runs,
+        differs=differs,
+        names=names,
+        released_titles=json_titles,
+        runs={side.letter: runs for side, runs in measured},
         requested=tuple(shown) if metrics or every or labelled else (),
-        notes=_notes(comparison, all_pairs, prepared.release_notes),
-        warnings=tuple(client_warnings(prepared.sides, prepared.differs)),
-        survival=shown_tables(prepared.sides, prepared.scenario_tables),
-        what_ran=_what_ran(prepared.sides),
+        notes=_notes(comparison, all_pairs, release_notes),
+        warnings=tuple(client_warnings(compared, differs)),
+        survival=shown_tables(compared, scenario_tables),
+        what_ran=_what_ran(compared),
     )
+
+
+def _with_titles(sides: Sequence[ComparableSide], titles: Iterable[str]) -> list[ComparableSide]:
+    return [ComparableSide(replace(side, title=title), runs) for (side, runs), title in zip(sides, titles, strict=True)]
 
 
 def _with_harms(comparison: Comparison, all_pairs: AllPairs, scope: Scope) -> Comparison:

@@ -13,7 +13,7 @@ and judged; the rows of the whole comparison are then of each seed's mean over t
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias, get_args
 
 import msgspec
 
@@ -41,12 +41,12 @@ Word = Literal[
     "worse",
     "better",
     "changed",
-    "no detectable change",
     "too few runs to say",
-    "no noise estimate",
-    "identical",
     "unknown",
     "not comparable",
+    "no noise estimate",
+    "no detectable change",
+    "identical",
 ]
 """The classification of a metric's change.
 
@@ -63,17 +63,7 @@ not comparable         a side has no value
 
 CHANGES: tuple[Word, ...] = ("worse", "better", "changed")
 UNDECIDED: tuple[Word, ...] = ("too few runs to say", "no noise estimate")
-ORDER: tuple[Word, ...] = (
-    "worse",
-    "better",
-    "changed",
-    "too few runs to say",
-    "unknown",
-    "not comparable",
-    "no noise estimate",
-    "no detectable change",
-    "identical",
-)
+ORDER: tuple[Word, ...] = get_args(Word)
 """The display order, the most important first."""
 
 

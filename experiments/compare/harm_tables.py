@@ -2,13 +2,10 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from msgspec.structs import replace
-
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
-from splitbrain.experiments.compare.sides.pairing import ComparableSide, Side
+from splitbrain.experiments.compare.sides.pairing import ComparableSide
 from splitbrain.experiments.compare.sides.scenarios import tables_by_design
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.table import Survival
 
 
@@ -43,20 +40,16 @@ def _tables_of_parts(sides: Sequence[ComparableSide], parts: Sequence[Comparison
     run_by_id: dict[str, Run] = {}
     for _, runs in sides:
         run_by_id.update({run.origin.run: Run(run.plan, run.summary) for run in runs if run.summary})
-    if len(sides) > 2 and not parts[0].point:
-        # The table of designs counts the runs without a partner too, and the cells must agree with it.
-        parts = [replace(parts[0], sides=tuple(_with_runs(side, runs) for side, runs in sides))]
     for part in parts:
+        ids_by_letter = {side.letter: list(side.runs) for side in part.sides}
+        if len(sides) > 2 and not part.point:
+            # The table of designs counts the runs without a partner too, and the cells must agree with it.
+            ids_by_letter = {side.letter: [run.origin.run for run in runs] for side, runs in sides}
         columns = {}
         for side in part.sides:
-            columns[side.title] = [run_by_id[run_id] for run_id in side.runs]
+            columns[side.title] = [run_by_id[run_id] for run_id in ids_by_letter[side.letter]]
         if all(_has_measured_harms(column) for column in columns.values()):
-            letters = tuple(side.letter for side in part.sides)
-            yield SidesTable(part.point_title, letters, (part.point,), columns)
-
-
-def _with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
-    return replace(side, runs=tuple(run.origin.run for run in runs))
+            yield SidesTable(part.point_title, tuple(ids_by_letter), (part.point,), columns)
 
 
 def _has_measured_harms(runs: Sequence[Run]) -> bool:

@@ -20,7 +20,7 @@ from splitbrain.experiments.compare.metrics.shift import shift_rows
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.metrics.verdicts import matched_rows
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, Pairs, Side, by_letter, is_identical, label
-from splitbrain.experiments.compare.sides.points import WHOLE, Points, scenario_titles
+from splitbrain.experiments.compare.sides.points import WHOLE, Points, baseline_plans, scenario_titles
 from splitbrain.experiments.compare.users.faults import (
     has_equal_faults,
     has_unequal_times,
@@ -30,7 +30,6 @@ from splitbrain.experiments.compare.users.faults import (
 from splitbrain.experiments.compare.users.machine_lag import without_lag_changes
 from splitbrain.experiments.compare.users.user_changes import Undecided
 from splitbrain.experiments.compare.users.user_tests import with_users_tested
-from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics.phases import phase_of
@@ -40,7 +39,6 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import worst_first
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Harm
-from splitbrain.experiments.results.store.summary import StepRecord
 
 _Row = TypeVar("_Row", MetricRow, JudgedRow, ShiftRow)
 
@@ -76,47 +74,29 @@ class Requests(NamedTuple):
     percentiles: dict[str, dict[int, float]]  # of the latency; `shift_rows` fills it
 
 
-class _TestedRows(NamedTuple):
-    """The results of the tests of all pairs. In place of a side's letter, each row's `of` has its `_pair_key`."""
-
-    judged: Sequence[JudgedRow]
-    metrics: Mapping[str, Sequence[MetricRow]]  # by point, since there may be very many
-    anomalies: Sequence[AnomalyRow]
-    shift: Sequence[ShiftRow]
-    groups: Sequence[MetricRow]
-
-
 def untested_parts(sides: Sequence[Side], points: Points, *, judges_users: bool) -> list[Comparison]:
     """A comparison for each point, with its runs and their harms."""
-    baseline_plans: list[Plan] = []
-    for pairs in points.values():
-        for pair in pairs.values():
-            baseline_plans += [run.plan for run in pair.a]
-    short_titles = short_names(baseline_plans) | scenario_titles(points)
-
+    short_titles = short_names(baseline_plans(points)) | scenario_titles(points)
     parts = []
     for point, pairs in points.items():
-        part = replace(_untested_part(sides, pairs), point=point, short_point=short_titles.get(point, ""))
-        if judges_users:
-            part = replace(part, matched=pairs)
+        runs = by_letter(pairs)
+        scenario = scenario_of(runs[BASELINE][0].plan) if runs[BASELINE] else None
+        part = Comparison(
+            identical=all(is_identical(pair) for pair in pairs.values()),
+            sides=tuple(_side_with_runs(side, runs[side.letter]) for side in sides if side.letter in runs),
+            differs=(),
+            matched=pairs if judges_users else {},
+            point=point,
+            short_point=short_titles.get(point, ""),
+            scenario=scenario.name if scenario else "",
+            judged=(),
+            metrics=(),
+            unequal=tuple(letter for letter, pair in pairs.items() if not has_equal_faults(pair)),
+            spared=tuple(_spared(pairs)),
+            first_leaders=first_leaders(runs),
+        )
         parts.append(part)
     return parts
-
-
-def _untested_part(sides: Sequence[Side], pairs: Pairs) -> Comparison:
-    runs = by_letter(pairs)
-    scenario = scenario_of(runs[BASELINE][0].plan) if runs[BASELINE] else None
-    return Comparison(
-        identical=all(is_identical(pair) for pair in pairs.values()),
-        sides=tuple(_side_with_runs(side, runs[side.letter]) for side in sides if side.letter in runs),
-        differs=(),
-        judged=(),
-        metrics=(),
-        scenario=scenario.name if scenario else "",
-        unequal=tuple(letter for letter, pair in pairs.items() if not has_equal_faults(pair)),
-        spared=tuple(_spared(pairs)),
-        first_leaders=first_leaders(runs),
-    )
 
 
 def _side_with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
@@ -143,33 +123,19 @@ def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
 def _spared(pairs: Pairs) -> Iterator[Spared]:
     """For each side of each pair, the first step of the faults that it left untested more often than the other side."""
     for letter, pair in pairs.items():
-        if baseline_steps := spared_steps(pair.a, pair.b):
-            yield _spared_step(letter, BASELINE, baseline_steps[0], pair.a)
-        if side_steps := spared_steps(pair.b, pair.a):
-            yield _spared_step(letter, letter, side_steps[0], pair.b)
-
-
-def _spared_step(letter: str, side: str, step: StepRecord, runs: Sequence[StoredRun]) -> Spared:
-    is_called_untested = any(run.summary and step in run.summary.steps_called_untested for run in runs)
-    return Spared(of=letter, side=side, step=step, is_undone_command=not is_called_untested)
+        for side, runs, other_runs in ((BASELINE, pair.a, pair.b), (letter, pair.b, pair.a)):
+            if steps := spared_steps(runs, other_runs):
+                is_called_untested = any(run.summary and steps[0] in run.summary.steps_called_untested for run in runs)
+                yield Spared(of=letter, side=side, step=steps[0], is_undone_command=not is_called_untested)
 
 
 def tested_parts(parts: Sequence[Comparison], points: Points, scope: Scope, requests: Requests) -> Iterator[Comparison]:
     """The `untested_parts` with the results of their tests."""
-    rows = _test_all_pairs(points, scope, requests)
     pair_count = sum(len(pairs) for pairs in points.values())
-    for untested, (point, pairs) in zip(parts, points.items(), strict=True):
-        letters = {_pair_key(letter, point): letter for letter in pairs}
-        part = replace(
-            untested,
-            judged=_with_letters(rows.judged, letters),
-            metrics=_with_letters(rows.metrics[point], letters),
-            shift=_with_letters(rows.shift, letters),
-            groups=_with_letters(rows.groups, letters),
-        )
+    for part, anomalies in _with_rows(parts, points, scope, requests):
+        pairs = points[part.point]
         if scope.judges_users:
-            part = _with_users(part, pairs, scope, requests, pair_count=pair_count)
-            part = with_anomalies(part, _anomalies_with_letters(rows.anomalies, letters))
+            part = with_anomalies(_with_users(part, pairs, scope, requests, pair_count=pair_count), anomalies)
         part = without_lag_changes(part, pairs)
         letters_with_unequal_times = [letter for letter, pair in pairs.items() if has_unequal_times(pair)]
         if letters_with_unequal_times:
@@ -177,8 +143,14 @@ def tested_parts(parts: Sequence[Comparison], points: Points, scope: Scope, requ
         yield part
 
 
-def _test_all_pairs(points: Points, scope: Scope, requests: Requests) -> _TestedRows:
-    """Test the pairs of all points as one family, so that more points raise no more false alarms."""
+def _with_rows(
+    parts: Sequence[Comparison], points: Points, scope: Scope, requests: Requests
+) -> Iterator[tuple[Comparison, list[AnomalyRow]]]:
+    """Each part with the rows of its checks and metrics, and beside it those of its anomalies.
+
+    The pairs of all points are tested as one family, so that more points raise no more false alarms. Meanwhile each
+    row's `of` has its `_pair_key` in place of its side's letter.
+    """
     family: dict[str, Matched] = {}
     point_by_key: dict[str, str] = {}
     titles = dict(scope.titles)
@@ -201,17 +173,25 @@ def _test_all_pairs(points: Points, scope: Scope, requests: Requests) -> _Tested
         is_needed=scope.needs_row,
     )
     metric_tests = sum(row.shown and row.p is not None for row in metrics)
+    judged = tuple(matched_rows(family, other_tests=metric_tests))
+    anomalies = tuple(anomaly_rows(family, other_tests=verdict_tests + metric_tests)) if scope.judges_users else ()
+    shift = shift_rows(family, requests.percentiles) if scope.with_shift else ()
+    groups = group_rows(family, titles) if scope.judges_users and not scope.brief else ()
 
-    metrics_by_point: dict[str, list[MetricRow]] = {point: [] for point in points}
+    metrics_by_point: dict[str, list[MetricRow]] = {point: [] for point in points}  # there may be very many
     for row in metrics:
         metrics_by_point[point_by_key[row.of]].append(row)
-    return _TestedRows(
-        judged=tuple(matched_rows(family, other_tests=metric_tests)),
-        metrics=metrics_by_point,
-        anomalies=tuple(anomaly_rows(family, other_tests=verdict_tests + metric_tests)) if scope.judges_users else (),
-        shift=shift_rows(family, requests.percentiles) if scope.with_shift else (),
-        groups=group_rows(family, titles) if scope.judges_users and not scope.brief else (),
-    )
+    for part in parts:
+        letters = {_pair_key(letter, part.point): letter for letter in points[part.point]}
+        with_rows = replace(
+            part,
+            judged=_with_letters(judged, letters),
+            metrics=_with_letters(metrics_by_point[part.point], letters),
+            shift=_with_letters(shift, letters),
+            groups=_with_letters(groups, letters),
+        )
+        of_part = [AnomalyRow(kind, replace(row, of=letters[row.of])) for kind, row in anomalies if row.of in letters]
+        yield with_rows, of_part
 
 
 def _pair_key(letter: str, point: str) -> str:
@@ -222,13 +202,6 @@ def _pair_key(letter: str, point: str) -> str:
 def _with_letters(rows: Iterable[_Row], letters: Mapping[str, str]) -> tuple[_Row, ...]:
     """The rows of one point, with their sides' letters again. `letters` has those by `_pair_key`."""
     return tuple(replace(row, of=letters[row.of]) for row in rows if row.of in letters)
-
-
-def _anomalies_with_letters(anomalies: Iterable[AnomalyRow], letters: Mapping[str, str]) -> Iterator[AnomalyRow]:
-    """Like `_with_letters`, for the rows of anomalies."""
-    for anomaly, row in anomalies:
-        if row.of in letters:
-            yield AnomalyRow(anomaly, replace(row, of=letters[row.of]))
 
 
 def _with_users(part: Comparison, pairs: Pairs, scope: Scope, requests: Requests, *, pair_count: int) -> Comparison:

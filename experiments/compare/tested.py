@@ -1,16 +1,12 @@
 """Tests a comparison, as a whole and at each of its points, or takes the results from the store's cache."""
 
-from collections.abc import Sequence
-
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.gaps import gaps_by_side
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.parts import Requests, Scope, tested_parts, untested_parts
 from splitbrain.experiments.compare.sides.all_pairs import AllPairs
-from splitbrain.experiments.compare.sides.pairing import (
-    by_letter,
-)
+from splitbrain.experiments.compare.sides.pairing import by_letter
 from splitbrain.experiments.compare.users.kept_tests import Tests, remembered_tests, tests_in, with_tests
 from splitbrain.experiments.compare.users.stored_tables import classified_table, tables_of
 from splitbrain.experiments.results.store import StoredRun
@@ -19,58 +15,42 @@ from splitbrain.experiments.results.store import StoredRun
 def tested_comparison(all_pairs: AllPairs, scope: Scope) -> Comparison:
     """The comparison and its points with the results of their tests. Its notes name the unreadable runs."""
     sides = [side for side, _ in all_pairs.sides]
-    scope_of_whole = _scope_of_whole(scope, all_pairs)
+    # If there are points, the users are judged at each of them, and not once more over all of them. The last two
+    # options describe points, so they don't apply to the whole.
+    scope_of_whole = scope._replace(
+        judges_users=scope.judges_users and not all_pairs.points, has_scenarios=False, identical_points=()
+    )
     (whole,) = untested_parts(sides, all_pairs.whole_as_point, judges_users=scope_of_whole.judges_users)
     parts = untested_parts(sides, all_pairs.points, judges_users=scope.judges_users)
 
-    tests = remembered_tests(
-        all_pairs.sides,
-        pairings=[all_pairs.whole_as_point, all_pairs.points],
-        options=_options_in_cache_key(all_pairs, scope),
-        compute=lambda: _run_tests(whole, parts, all_pairs, scope),
-    )
+    def run_tests() -> Tests:
+        """Read the runs' requests, test the whole comparison and each point, and find what could not be compared."""
+        user_tables, notes_on_unreadable_runs = tables_of(_runs_with_judged_users(all_pairs, scope), classified_table)
+        requests = Requests(user_tables, percentiles={})
+        (tested_whole,) = tested_parts([whole], all_pairs.whole_as_point, scope_of_whole, requests)
+        tested_points = list(tested_parts(parts, all_pairs.points, scope, requests))
+        gaps = gaps_by_side(
+            all_pairs.sides,
+            all_pairs.whole,
+            all_pairs.judged_points,
+            parts=tested_points or [tested_whole],
+            tables=user_tables,
+            in_cells=all_pairs.in_shared_cells,
+            metrics=() if scope.judges_users else scope.shown,
+        )
+        return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(notes_on_unreadable_runs))
+
+    # The gaps depend on `in_shared_cells`, since a run in a shared cell needs no partner. The cache keeps no ids of
+    # runs, so its key has a flag for each run instead.
+    are_in_cells = [run.origin.run in all_pairs.in_shared_cells for run in all_pairs.runs]
+    pairings = [all_pairs.whole_as_point, all_pairs.points]
+    tests = remembered_tests(all_pairs.sides, pairings, options=(scope, are_in_cells), compute=run_tests)
     return replace(
         with_tests(whole, tests.whole),
         points=tuple(map(with_tests, parts, tests.points)),
         gaps=tests.gaps,
         notes=tests.unread,
     )
-
-
-def _options_in_cache_key(all_pairs: AllPairs, scope: Scope) -> tuple[Scope, list[bool]]:
-    """What `_run_tests` depends on besides the runs and their pairs. It serves only to tell cached results apart.
-
-    The gaps depend on `in_shared_cells`, since a run in a shared cell needs no partner. The cache keeps no ids of
-    runs, so the key has a flag for each run instead.
-    """
-    are_in_cells = [run.origin.run in all_pairs.in_shared_cells for run in all_pairs.runs]
-    return scope, are_in_cells
-
-
-def _scope_of_whole(scope: Scope, all_pairs: AllPairs) -> Scope:
-    """If there are points, the users are judged at each of them, and not once more over all of them."""
-    # The last two options describe points, so they don't apply to the whole.
-    return scope._replace(
-        judges_users=scope.judges_users and not all_pairs.points, has_scenarios=False, identical_points=()
-    )
-
-
-def _run_tests(whole: Comparison, parts: Sequence[Comparison], all_pairs: AllPairs, scope: Scope) -> Tests:
-    """Read the runs' requests, test the whole comparison and each point, and find what could not be compared."""
-    user_tables, notes_on_unreadable_runs = tables_of(_runs_with_judged_users(all_pairs, scope), classified_table)
-    requests = Requests(user_tables, percentiles={})
-    (tested_whole,) = tested_parts([whole], all_pairs.whole_as_point, _scope_of_whole(scope, all_pairs), requests)
-    tested_points = list(tested_parts(parts, all_pairs.points, scope, requests))
-    gaps = gaps_by_side(
-        all_pairs.sides,
-        all_pairs.whole,
-        all_pairs.judged_points,
-        parts=tested_points or [tested_whole],
-        tables=user_tables,
-        in_cells=all_pairs.in_shared_cells,
-        metrics=() if scope.judges_users else scope.shown,
-    )
-    return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(notes_on_unreadable_runs))
 
 
 def _runs_with_judged_users(all_pairs: AllPairs, scope: Scope) -> list[StoredRun]:

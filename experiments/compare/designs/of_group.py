@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
-from splitbrain.experiments.compare.sides.pairing import Runs, as_in_file, by_design
+from splitbrain.experiments.compare.sides.pairing import Runs, by_design, sides_by
 from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.plan.scenarios import has_fault_variants
@@ -58,7 +58,4 @@ def designs_of(runs: Sequence[StoredRun]) -> list[Runs]:
     """
     if not has_fault_variants([run.plan for run in runs]):
         return by_design(runs)
-    designs: dict[str, list[StoredRun]] = {}
-    for run in as_in_file(runs):
-        designs.setdefault(matrix_label(run.plan.matrix), []).append(run)
-    return [Runs(name, members) for name, members in designs.items()]
+    return sides_by(runs, lambda plan: matrix_label(plan.matrix))

@@ -5,7 +5,7 @@ Finding
     split.py         a side for each design in any selection of runs
     tagged.py        the newest runs of a tag
     filtered_out.py  the runs of a side that the filters left out
-    prepared.py      measures the runs of all sides alike, and gives the sides their titles
+    prepared.py      measures the runs of all sides alike
 
 Pairing
     pairing.py       the types of a side, and the partners of its runs in the baseline

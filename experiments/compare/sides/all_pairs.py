@@ -17,10 +17,7 @@ from splitbrain.experiments.compare.sides.pairing import (
     match,
 )
 from splitbrain.experiments.compare.sides.points import WHOLE, Points, split_by_point
-from splitbrain.experiments.compare.sides.scenarios import (
-    runs_in_shared_cells,
-    worst_places,
-)
+from splitbrain.experiments.compare.sides.scenarios import runs_in_shared_cells, worst_places
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.table import Survival
 

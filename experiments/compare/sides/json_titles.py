@@ -10,12 +10,11 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Side, seeds_text
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, Difference
-from splitbrain.experiments.compare.sides.titles import is_id
+from splitbrain.experiments.compare.sides.titles import is_id, short_reference
 from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.plan import last_word
 from splitbrain.experiments.define.plan.short_names import short_names
-from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.names import design_names
 
 LONGEST = 32  # the most characters of a generated title, which heads a column
@@ -42,7 +41,7 @@ def _generated_titles(sides: Sequence[ComparableSide], differs: Sequence[Differe
     for titles in _candidates([side for side, _ in sides], differs):
         if len(set(titles)) == len(titles) and max(map(len, titles)) <= LONGEST:
             return titles
-    return [_short_name(side, runs[0]) for side, runs in sides]
+    return [short_reference(side.name, runs[0]) for side, runs in sides]
 
 
 def _shortened_names(plans: Sequence[Plan]) -> dict[str, str]:
@@ -53,11 +52,6 @@ def _shortened_names(plans: Sequence[Plan]) -> dict[str, str]:
         with_only_that_axis = [replace(plan, variant=None, matrix={path: plan.matrix[path]}) for plan in with_axis]
         short |= short_names(with_only_that_axis)
     return design_names(plans) | short
-
-
-def _short_name(side: Side, first_run: StoredRun) -> str:
-    """The name as requested, except that a run's folder is shortened to its id."""
-    return first_run.origin.run if first_run.path.name in side.name else side.name
 
 
 def _candidates(sides: Sequence[Side], differs: Sequence[Difference]) -> Iterator[list[str]]:

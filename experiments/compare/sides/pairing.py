@@ -6,10 +6,10 @@ compared, and their description (`Side`), which is all that views need. `match` 
 A run's *coordinates* are its experiment, variant and fabric, and its value on each axis of the matrix.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import product
 from string import ascii_lowercase
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
@@ -33,6 +33,8 @@ BASELINE = "a"  # the letter of the first side, with which all others are compar
 MOST_SIDES = len(LETTERS)
 MOST_RANGES = 4  # in a list of seeds
 PAIR_WORTH = 2  # a seed that both sides ran is worth this many that only one ran, since pairing removes noise
+
+_Key = TypeVar("_Key")
 
 
 class Side(msgspec.Struct, frozen=True, kw_only=True):
@@ -167,20 +169,29 @@ def grouping(run: StoredRun) -> dict[str, Any]:
     return {**written, **origin, **machine, **parameters(run)}
 
 
+def runs_by(runs: Iterable[StoredRun], key: Callable[[StoredRun], _Key]) -> dict[_Key, list[StoredRun]]:
+    """The runs that have each key, in the given order."""
+    by_key: dict[_Key, list[StoredRun]] = {}
+    for run in runs:
+        by_key.setdefault(key(run), []).append(run)
+    return by_key
+
+
+def sides_by(runs: Iterable[StoredRun], name_of: Callable[[Plan], str]) -> list[Runs]:
+    """A side for each name that the runs' plans have, in the order of their file."""
+    by_name = runs_by(as_in_file(runs), lambda run: name_of(run.plan))
+    return [Runs(name, members) for name, members in by_name.items()]
+
+
 def by_point(runs: Sequence[StoredRun]) -> list[Runs]:
     """The runs of one group by variant and matrix point, in the order of their file."""
-    points: dict[str, list[StoredRun]] = {}
-    for run in as_in_file(runs):
-        points.setdefault(point_name(run.plan), []).append(run)
-    return [Runs(name, members) for name, members in points.items()]
+    return sides_by(runs, point_name)
 
 
 def by_design(runs: Sequence[StoredRun]) -> list[Runs]:
     """Like `by_point`, but if there are several designs, each keeps all its scenarios."""
-    designs: dict[str, list[StoredRun]] = {}
-    for run in as_in_file(runs):
-        designs.setdefault(design_of(without_seed_axis(run.plan)), []).append(run)
-    return [Runs(name, members) for name, members in designs.items()] if len(designs) > 1 else by_point(runs)
+    designs = sides_by(runs, lambda plan: design_of(without_seed_axis(plan)))
+    return designs if len(designs) > 1 else by_point(runs)
 
 
 def without_baselines(runs: Sequence[StoredRun]) -> Sequence[StoredRun]:
@@ -274,12 +285,12 @@ def is_identical(matched: Matched) -> bool:
     """Whether every run of either side has a partner with the same digest."""
     if not matched.paired or matched.alone:
         return False
-    digests_a = {(run.plan.seed, _digest(run)) for run in matched.a}
-    digests_b = {(run.plan.seed, _digest(run)) for run in matched.b}
+    digests_a = {(run.plan.seed, digest_of(run)) for run in matched.a}
+    digests_b = {(run.plan.seed, digest_of(run)) for run in matched.b}
     return digests_a == digests_b and all(digest is not None for _, digest in digests_a)
 
 
-def _digest(run: StoredRun) -> str | None:
+def digest_of(run: StoredRun) -> str | None:
     return run.summary.digest if run.summary else None
 
 
@@ -300,8 +311,7 @@ def matrix_point_of(run: StoredRun, shared: Sequence[str]) -> MatrixPoint:
     """A run's matrix point, given the names of the coordinates that partners share."""
     coordinates = coordinates_of(run)
     changed = {path: plain_text(value) for path, value in run.plan.params.items() if path not in OF_SEEDS}
-    shared_values = tuple(coordinates.get(name, "") for name in shared)
-    return MatrixPoint(shared_values, settings=repr(sorted((changed | coordinates).items())))
+    return MatrixPoint(_values_on(shared, coordinates), settings=repr(sorted((changed | coordinates).items())))
 
 
 def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
@@ -312,44 +322,28 @@ def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
     shared seeds and 5 others on each side, only those others are compared, unpaired.
     """
     shared = _shared_coordinates(a, b)
-    placed_a, placed_b = _placed(a, shared), _placed(b, shared)
-    common_keys = {placed.seed_and_point for placed in placed_a} & {placed.seed_and_point for placed in placed_b}
+
+    def seed_and_point(run: StoredRun) -> tuple[int, tuple[str, ...]]:
+        return run.plan.seed, _values_on(shared, coordinates_of(run))
+
+    runs_a, runs_b = runs_by(a, seed_and_point), runs_by(b, seed_and_point)
+    common_keys = runs_a.keys() & runs_b.keys()
     common_seeds = {seed for seed, _ in common_keys}
 
     # Without pairing, the runs of the other seeds would be compared, at the points that both sides have.
-    rest_a = [placed for placed in placed_a if placed.seed not in common_seeds]
-    rest_b = [placed for placed in placed_b if placed.seed not in common_seeds]
-    common_points = {placed.point for placed in rest_a} & {placed.point for placed in rest_b}
-    kept_a = [placed for placed in rest_a if placed.point in common_points]
-    kept_b = [placed for placed in rest_b if placed.point in common_points]
-    unpaired_seeds = min(len({placed.seed for placed in kept_a}), len({placed.seed for placed in kept_b}))
+    rest_a = {(seed, point) for seed, point in runs_a if seed not in common_seeds}
+    rest_b = {(seed, point) for seed, point in runs_b if seed not in common_seeds}
+    common_points = {point for _, point in rest_a} & {point for _, point in rest_b}
+    keys_a = {(seed, point) for seed, point in rest_a if point in common_points}
+    keys_b = {(seed, point) for seed, point in rest_b if point in common_points}
+    unpaired_seeds = min(len({seed for seed, _ in keys_a}), len({seed for seed, _ in keys_b}))
 
     paired = bool(common_seeds) and unpaired_seeds <= PAIR_WORTH * len(common_seeds)
     if paired:
-        kept_a = [placed for placed in placed_a if placed.seed_and_point in common_keys]
-        kept_b = [placed for placed in placed_b if placed.seed_and_point in common_keys]
-    alone = len(a) + len(b) - len(kept_a) - len(kept_b)
-    return Matched(_sorted_runs(kept_a), _sorted_runs(kept_b), paired, alone=alone, shared=shared)
-
-
-class _PlacedRun(NamedTuple):
-    """A run with what its partner must have too."""
-
-    seed: int
-    point: tuple[str, ...]  # its values of the shared coordinates
-    run: StoredRun
-
-    @property
-    def seed_and_point(self) -> tuple[int, tuple[str, ...]]:
-        return self.seed, self.point
-
-
-def _placed(runs: Sequence[StoredRun], shared: Sequence[str]) -> list[_PlacedRun]:
-    return [_PlacedRun(run.plan.seed, matrix_point_of(run, shared).shared, run) for run in runs]
-
-
-def _sorted_runs(placed_runs: Sequence[_PlacedRun]) -> list[StoredRun]:
-    return [placed.run for placed in sorted(placed_runs, key=lambda placed: placed.seed_and_point)]
+        keys_a = keys_b = common_keys
+    kept_a = [run for key in sorted(keys_a) for run in runs_a[key]]
+    kept_b = [run for key in sorted(keys_b) for run in runs_b[key]]
+    return Matched(kept_a, kept_b, paired, alone=len(a) + len(b) - len(kept_a) - len(kept_b), shared=shared)
 
 
 def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[str]:
@@ -377,14 +371,11 @@ def _shared_coordinates(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> tuple
     shared: tuple[str, ...] = ()
     for name in dict.fromkeys(name for coordinates in (*of_a, *of_b) for name in coordinates):
         names = (*shared, name)
-        if _points_on(names, of_a) & _points_on(names, of_b):
+        if {_values_on(names, values) for values in of_a} & {_values_on(names, values) for values in of_b}:
             shared = names
     return shared
 
 
-def _points_on(names: Sequence[str], of_runs: Sequence[Mapping[str, str]]) -> set[tuple[str, ...]]:
-    """The combinations of values that some runs have in these coordinates."""
-    points = set()
-    for coordinates in of_runs:
-        points.add(tuple(coordinates.get(name, "") for name in names))
-    return points
+def _values_on(names: Sequence[str], coordinates: Mapping[str, str]) -> tuple[str, ...]:
+    """Some of a run's coordinates; "" for one that it lacks."""
+    return tuple(coordinates.get(name, "") for name in names)

@@ -7,11 +7,11 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, TypeAlias
 
-from splitbrain.experiments.compare.sides.pairing import Matched, Pairs, as_in_file, coordinates_of, match
+from splitbrain.experiments.compare.sides.pairing import Matched, Pairs, as_in_file, coordinates_of, match, runs_by
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, code, parameters
-from splitbrain.experiments.define.plan import plain_text
+from splitbrain.experiments.define.plan import Plan, plain_text
 from splitbrain.experiments.define.plan.plan import last_word
-from splitbrain.experiments.define.plan.scenarios import design_of, row_title, scenario_of
+from splitbrain.experiments.define.plan.scenarios import design_of, has_designs, row_title, scenario_of
 from splitbrain.experiments.define.scenario import PLACE, SCENARIO, title_at
 from splitbrain.experiments.results.store import StoredRun
 
@@ -38,18 +38,18 @@ def split_by_point(baseline: Sequence[StoredRun], matched: Matched) -> dict[str,
         of_b = [coordinates[run.path] for run in matched.b]
         axes = _with_dividing_settings(axes, of_a, of_b)
     titles = _schedule_titles(baseline)
-    for values in coordinates.values():
-        scenario = values.get(SCENARIO, "")
-        values[SCENARIO] = titles.get(scenario, scenario)
 
-    def runs_by_point(side: Sequence[StoredRun]) -> dict[str, list[StoredRun]]:
-        points: dict[str, list[StoredRun]] = {}
-        for run in as_in_file(side):
-            name = " ".join(_words(coordinates[run.path], axes)) or MIXED
-            points.setdefault(name, []).append(run)
-        return points
+    def name_of(run: StoredRun) -> str:
+        words = []
+        for axis in axes:
+            value = coordinates[run.path].get(axis, "")
+            if axis == SCENARIO:
+                value = titles.get(value, value)
+            if value:
+                words.append(value if axis in SELF_EXPLAINING else f"{last_word(axis)}={value}")
+        return " ".join(words) or MIXED
 
-    points_a, points_b = runs_by_point(matched.a), runs_by_point(matched.b)
+    points_a, points_b = runs_by(as_in_file(matched.a), name_of), runs_by(as_in_file(matched.b), name_of)
     return {name: match(points_a.get(name, []), points_b.get(name, [])) for name in points_a | points_b}
 
 
@@ -70,19 +70,23 @@ def _schedule_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
     return titles if len(set(titles.values())) == len(titles) else {}
 
 
-def scenario_titles(points: Points) -> dict[str, str]:
-    """Point -> the title of its scenario's row, with its design and place; only where that tells it from the others."""
-    baseline_designs: set[str] = set()
+def baseline_plans(points: Points) -> Iterator[Plan]:
+    """The plans of the baseline's runs in each pair."""
     for pairs in points.values():
         for pair in pairs.values():
-            baseline_designs.update(design_of(run.plan) for run in pair.a)
+            yield from (run.plan for run in pair.a)
+
+
+def scenario_titles(points: Points) -> dict[str, str]:
+    """Point -> the title of its scenario's row, with its design and place; only where that tells it from the others."""
+    has_several_designs = has_designs(baseline_plans(points))
     titles = {}
     for point, pairs in points.items():
         plans = [run.plan for pair in pairs.values() for run in (*pair.a, *pair.b)]
         scenarios = [plan.scenario for plan in plans if plan.scenario]
         if point == WHOLE or len({scenario.name for scenario in scenarios}) != 1:
             continue
-        design = design_of(plans[0]) if len(baseline_designs) > 1 else ""
+        design = design_of(plans[0]) if has_several_designs else ""
         place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
         title = title_at(row_title(plans), place)
         titles[point] = f"{design}: {title}" if design else title
@@ -110,9 +114,3 @@ def _with_dividing_settings(axes: list[str], a: Sequence[dict[str, str]], b: Seq
         if len(finer_points) > len(points_of(a, axes)) and finer_points == points_of(b, finer_axes):
             axes = finer_axes
     return axes
-
-
-def _words(values: dict[str, str], axes: Sequence[str]) -> Iterator[str]:
-    for axis in axes:
-        if value := values.get(axis):
-            yield value if axis in SELF_EXPLAINING else f"{last_word(axis)}={value}"

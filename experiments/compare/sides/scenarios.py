@@ -25,7 +25,7 @@ def tables_of_sides(sides: Sequence[ComparableSide]) -> dict[str, Survival]:
         if not table:
             return {}
         tables[side.letter] = table
-    all_share_cells = all(_shared_cells(tables[BASELINE], table) for table in tables.values())
+    all_share_cells = {letter for letter, *_ in _shared_cells(tables)} == tables.keys() - {BASELINE}
     return tables if all_share_cells else {}
 
 
@@ -100,36 +100,34 @@ def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]
         return [run_by_id[summary.run] for _, summary in place.runs]
 
     points: dict[str, dict[str, Matched]] = {}
-    for letter, table in tables.items():
-        for name, baseline_cell, side_cell in _shared_cells(tables[BASELINE], table):
-            baseline_worst, side_worst = baseline_cell.gravest, side_cell.gravest
-            if not baseline_worst or not side_worst:
-                continue
-            shared_places = {place.name for place in baseline_cell.places} & {place.name for place in side_cell.places}
-            if baseline_worst.name not in shared_places or side_worst.name not in shared_places:
-                point = f"{name} at the worst place"
-                points.setdefault(point, {})[letter] = match(runs_at(baseline_worst), runs_at(side_worst))
+    for letter, name, baseline_cell, side_cell in _shared_cells(tables):
+        baseline_worst, side_worst = baseline_cell.gravest, side_cell.gravest
+        if not baseline_worst or not side_worst:
+            continue
+        shared_places = {place.name for place in baseline_cell.places} & {place.name for place in side_cell.places}
+        if baseline_worst.name not in shared_places or side_worst.name not in shared_places:
+            point = f"{name} at the worst place"
+            points.setdefault(point, {})[letter] = match(runs_at(baseline_worst), runs_at(side_worst))
     return points
 
 
 def runs_in_shared_cells(tables: Mapping[str, Survival]) -> set[str]:
     """The ids of the runs in the cells that are compared."""
     run_ids: set[str] = set()
-    for letter, table in tables.items():
-        if letter == BASELINE:
-            continue
-        for _, baseline_cell, side_cell in _shared_cells(tables[BASELINE], table):
-            for place in (*baseline_cell.places, *side_cell.places):
-                run_ids.update(summary.run for _, summary in place.runs)
+    for _, _, baseline_cell, side_cell in _shared_cells(tables):
+        for place in (*baseline_cell.places, *side_cell.places):
+            run_ids.update(summary.run for _, summary in place.runs)
     return run_ids
 
 
-def _shared_cells(baseline: Survival, side: Survival) -> list[tuple[str, Outcome, Outcome]]:
-    """The cells that two tables share: each name, with the baseline's cell and the side's."""
-    with_design = not _are_single_designs([baseline, side])
-    baseline_cells = _cells_by_name(baseline, with_design=with_design)
-    side_cells = _cells_by_name(side, with_design=with_design)
-    return [(name, cell, side_cells[name]) for name, cell in baseline_cells.items() if name in side_cells]
+def _shared_cells(tables: Mapping[str, Survival]) -> Iterator[tuple[str, str, Outcome, Outcome]]:
+    """Each cell that a side shares with the baseline: the side's letter, its name, the baseline's and the side's."""
+    for letter, table in list(tables.items())[1:]:
+        with_design = not _are_single_designs([tables[BASELINE], table])
+        side_cells = _cells_by_name(table, with_design=with_design)
+        for name, baseline_cell in _cells_by_name(tables[BASELINE], with_design=with_design).items():
+            if name in side_cells:
+                yield letter, name, baseline_cell, side_cells[name]
 
 
 def _cells_by_name(table: Survival, *, with_design: bool) -> dict[str, Outcome]:

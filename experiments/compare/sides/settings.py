@@ -51,13 +51,6 @@ class Setting(NamedTuple):
         return [f"{self.title}={text}" for text in self.texts]
 
 
-class _Causes(NamedTuple):
-    """What may explain a side's value of a setting. Only sides with equal causes can differ in the setting itself."""
-
-    owner_values: frozenset[str | None] = frozenset()
-    products: frozenset[str] = frozenset()
-
-
 def differing_settings(sides: Sequence[Designs]) -> list[Setting]:
     """The settings that differ, with the axes last."""
     sides = _shared_designs(sides)
@@ -169,28 +162,18 @@ def _differs_by_itself(
     if all(values == values_by_side[0] for values in values_by_side):
         return False
     owner = owner_of(path)
-    values_by_causes: dict[_Causes, set[str]] = {}
+    values_by_causes: dict[object, set[str]] = {}
     for side, values in zip(sides, values_by_side, strict=True):
-        owner_values = _values_of_owner(owner, side)
+        owner_values = frozenset(setup.settings.get(owner) for setup in side.values() if owner)
         if owner_values == {None}:
             continue  # the side lacks the owner, so the setting means nothing for it
-        if path.startswith(CODE):
-            causes = _Causes()  # a file of code is its own owner, and nothing else explains it
-        elif is_inherited:
-            causes = _Causes(owner_values, _products(side))
-        else:
-            causes = _Causes(owner_values)
+        products = _products(side) if is_inherited else None
+        # A file of code is its own owner, and nothing else explains it.
+        causes = None if path.startswith(CODE) else (owner_values, products)
         values_of_first_such_side = values_by_causes.setdefault(causes, set(values))
         if values_of_first_such_side != set(values):
             return True
     return False
-
-
-def _values_of_owner(owner: str | None, side: Designs) -> frozenset[str | None]:
-    """The owner's values in a side's designs, with None for a design that lacks it; empty if there is no owner."""
-    if not owner:
-        return frozenset()
-    return frozenset(setup.settings.get(owner) for setup in side.values())
 
 
 def _products(side: Designs) -> frozenset[str]:
@@ -247,7 +230,7 @@ def _titles(paths: Sequence[str], setups: Sequence[Setup]) -> dict[str, str]:
     """For each path the shortest title that no other has: its last word, its last two words, or the whole path."""
     titles = {path: _short_title(path, setups) for path in paths}
     for path in _paths_with_shared_title(titles):
-        titles[path] = _last_two_words(path)
+        titles[path] = ".".join(path.split(".")[-2:])
     for path in _paths_with_shared_title(titles):
         titles[path] = path
     return titles
@@ -273,7 +256,3 @@ def _short_title(path: str, setups: Sequence[Setup]) -> str:
         if faults:  # the sides have different faults in this step, so none of them can name it
             return f"{step_path}.{word}"
     return word
-
-
-def _last_two_words(path: str) -> str:
-    return ".".join(path.split(".")[-2:])

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.compare.sides.pairing import as_in_file
+from splitbrain.experiments.compare.sides.pairing import sides_by
 from splitbrain.experiments.compare.sides.parameters import derived_clients
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.parameters import flat_parameters_of
@@ -38,10 +38,8 @@ class Setup(NamedTuple):
 
 def setups_of(runs: Sequence[StoredRun]) -> dict[str, Setup]:
     """The setup of each design among some runs, by `design_of`."""
-    designs: dict[str, list[StoredRun]] = {}
-    for run in as_in_file(runs):
-        designs.setdefault(design_of(without_seed_axis(run.plan)), []).append(run)
-    return {design: setup_of_design(members) for design, members in designs.items()}
+    designs = sides_by(runs, lambda plan: design_of(without_seed_axis(plan)))
+    return {design.name: setup_of_design(design.runs) for design in designs}
 
 
 def setup_of_design(runs: Sequence[StoredRun]) -> Setup:

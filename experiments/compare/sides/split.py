@@ -10,7 +10,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.sides.pairing import Runs, as_in_file
+from splitbrain.experiments.compare.sides.pairing import Runs, as_in_file, digest_of, runs_by
 from splitbrain.experiments.compare.sides.settings import differing_settings
 from splitbrain.experiments.compare.sides.setups import Setup, setup_of_design, setups_of
 from splitbrain.experiments.compare.sides.titles import name_designs
@@ -29,7 +29,7 @@ class _CollectedSide:
         self.setup = setup
         self.first_run = first_run
         self.runs: list[StoredRun] = []
-        self._details = dict(setup.details)  # such as the version of splitbrain
+        self._details = setup.details  # such as the version of splitbrain
         self._digests: dict[tuple[str, int], str] = {}  # by scenario and seed
 
     def accepts(self, setup: Setup, runs: Sequence[StoredRun]) -> bool:
@@ -38,34 +38,22 @@ class _CollectedSide:
             return False
         if setup.group == self.setup.group and setup.axes != self.setup.axes:
             return False  # two points of one matrix stay apart, even if they come to the same settings
-        if any(self._contradicts(run) for run in runs):
+        known = [run for run in runs if digest_of(run) and _scenario_and_seed(run) in self._digests]
+        if any(digest_of(run) != self._digests[_scenario_and_seed(run)] for run in known):
             return False  # something changed that no setup shows, such as a file of data
-        if all(self._has_identical(run) for run in runs):
-            return True  # whatever details differ, they had no effect
+        if len(known) == len(runs):
+            return True  # all are identical to runs that it has, so details that differ had no effect
         return all(self._details.get(path, text) == text for path, text in setup.details.items())
 
     def add(self, setup: Setup, runs: Iterable[StoredRun]) -> None:
         """Add runs that the side accepts, except those that are identical to one that it has."""
-        for path, text in setup.details.items():
-            self._details.setdefault(path, text)
+        self._details = {**setup.details, **self._details}
         for run in runs:
-            if digest := _digest(run):
+            if digest := digest_of(run):
                 if _scenario_and_seed(run) in self._digests:
                     continue
                 self._digests[_scenario_and_seed(run)] = digest
             self.runs.append(replace(run, plan=_with_design_point_of(self.first_run.plan, run.plan)))
-
-    def _has_identical(self, run: StoredRun) -> bool:
-        known_digest = self._digests.get(_scenario_and_seed(run))
-        return known_digest is not None and known_digest == _digest(run)
-
-    def _contradicts(self, run: StoredRun) -> bool:
-        """Whether the side has a run of the same scenario and seed that went differently."""
-        known_digest = self._digests.get(_scenario_and_seed(run))
-        digest = _digest(run)
-        if not known_digest or not digest:
-            return False
-        return known_digest != digest
 
 
 def split_runs(runs: Iterable[StoredRun]) -> list[Runs]:
@@ -77,7 +65,7 @@ def split_runs(runs: Iterable[StoredRun]) -> list[Runs]:
     sides: list[_CollectedSide] = []
     for design_runs in _by_group_and_design(complete_runs):
         setup = setup_of_design(design_runs)
-        side = _first_accepting(sides, setup, design_runs)
+        side = next((side for side in sides if side.accepts(setup, design_runs)), None)
         if side is None:
             side = _CollectedSide(setup, design_runs[0])
             sides.append(side)
@@ -88,13 +76,6 @@ def split_runs(runs: Iterable[StoredRun]) -> list[Runs]:
     order = name_designs([{_ONLY_DESIGN: side.setup} for side in sides]).order
     others = [named[index] for index in order if index != 0]
     return [named[0], *others]
-
-
-def _first_accepting(sides: Sequence[_CollectedSide], setup: Setup, runs: Sequence[StoredRun]) -> _CollectedSide | None:
-    for side in sides:
-        if side.accepts(setup, runs):
-            return side
-    return None
 
 
 def _named(sides: Sequence[_CollectedSide]) -> list[Runs]:
@@ -141,14 +122,11 @@ def with_settings_as_axes(sides: Sequence[Runs]) -> list[StoredRun]:
 
 def _by_group_and_design(runs: Iterable[StoredRun]) -> list[list[StoredRun]]:
     """The runs of each design of each group. The oldest group comes first, with its designs in the file's order."""
-    runs_by_group: dict[str, list[StoredRun]] = {}
-    for run in sorted(runs, key=lambda run: run.origin.created_ns):
-        runs_by_group.setdefault(_group_of(run), []).append(run)
-    runs_by_design: dict[tuple[str, str, str], list[StoredRun]] = {}
-    for group, group_runs in runs_by_group.items():
-        for run in as_in_file(group_runs):
-            runs_by_design.setdefault((group, run.plan.experiment, design_of(run.plan)), []).append(run)
-    return list(runs_by_design.values())
+    oldest_first = sorted(runs, key=lambda run: run.origin.created_ns)
+    designs: list[list[StoredRun]] = []
+    for group_runs in runs_by(oldest_first, _group_of).values():
+        designs += runs_by(as_in_file(group_runs), lambda run: (run.plan.experiment, design_of(run.plan))).values()
+    return designs
 
 
 def _design_key(setup: Setup) -> tuple[object, ...]:
@@ -160,10 +138,6 @@ def _scenario_and_seed(run: StoredRun) -> tuple[str, int]:
     scenario = scenario_of(run.plan)
     selector = scenario.selector if scenario else ""
     return selector, run.plan.seed
-
-
-def _digest(run: StoredRun) -> str | None:
-    return run.summary.digest if run.summary else None
 
 
 def _with_design_point_of(first: Plan, plan: Plan) -> Plan:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, TypeAlias
 
-from splitbrain.experiments.compare.sides.pairing import NewestRuns, coordinates_of
+from splitbrain.experiments.compare.sides.pairing import NewestRuns, coordinates_of, runs_by
 from splitbrain.experiments.compare.sides.parameters import parameters
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.marks import read_marks
@@ -30,26 +30,18 @@ def newest(runs: Sequence[StoredRun], names: Iterable[str]) -> NewestRuns:
     """
     reasons: dict[Path, str] = {}
     for name in names:
-        tagged = [run for run in runs if has_tag(run, name)]
-        for groups in _groups_by_point(tagged):
-            reasons |= _superseded(groups)
+        tagged = sorted((run for run in runs if has_tag(run, name)), key=lambda run: -run.origin.created_ns)
+        for point_runs in runs_by(tagged, lambda run: frozenset(coordinates_of(run).items())).values():
+            newest_group, *older_groups = runs_by(point_runs, lambda run: run.origin.group).values()
+            if older_groups:
+                reasons |= _superseded(newest_group, older_groups)
     counts = Counter(reasons.values())
     left_out = [f"{counted(count, 'older run')} {reason}" for reason, count in counts.items()]
     return NewestRuns([run for run in runs if run.path not in reasons], left_out)
 
 
-def _groups_by_point(runs: Iterable[StoredRun]) -> list[list[_Group]]:
-    """For each point that several groups have, its runs by group, newest first."""
-    points: dict[object, dict[str, _Group]] = {}
-    for run in sorted(runs, key=lambda run: -run.origin.created_ns):
-        groups = points.setdefault(frozenset(coordinates_of(run).items()), {})
-        groups.setdefault(run.origin.group, []).append(run)
-    return [list(groups.values()) for groups in points.values() if len(groups) > 1]
-
-
-def _superseded(groups: Sequence[_Group]) -> dict[Path, str]:
+def _superseded(newest_group: _Group, older_groups: Sequence[_Group]) -> dict[Path, str]:
     """The runs to leave out of one point's groups: by the folder of each, the reason."""
-    newest_group, *older_groups = groups
     current = _setup(newest_group[0])
     kept_digests = _digests(newest_group)
     reasons: dict[Path, str] = {}

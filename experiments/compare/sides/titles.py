@@ -12,7 +12,7 @@ sides that differ in nothing.
 """
 
 from collections import Counter
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.sides.pairing import Runs, seeds_text
@@ -80,26 +80,26 @@ def name_sides(sides: Sequence[Runs]) -> Names:
     """
     designs = [setups_of(side.runs) for side in sides]
     has_labels = any(_labels(designs))
-    chosen_names: dict[int, str] = {}  # by the index of the side
+    chosen = [""] * len(sides)
     trailing_tags: dict[int, str] = {}
     for index, tag in enumerate(_distinctive_tags(sides)):
         side = sides[index]
         if side.name and not _is_reference(side):
-            chosen_names[index] = side.name
+            chosen[index] = side.name
         elif tag and has_labels:
             trailing_tags[index] = tag
-        elif tag:
-            chosen_names[index] = tag
-
-    chosen = [chosen_names.get(index, "") for index in range(len(sides))]
-    names = name_designs(designs, chosen=chosen, last_resorts=_last_resorts(sides, chosen_names))
+        else:
+            chosen[index] = tag
+    names = name_designs(designs, chosen=chosen, last_resorts=_last_resorts(sides, chosen))
     return names._replace(tags=trailing_tags)
 
 
-def _last_resorts(sides: Sequence[Runs], with_chosen_name: Container[int]) -> list[list[str]]:
+def _last_resorts(sides: Sequence[Runs], chosen: Sequence[str]) -> list[list[str]]:
     """Three ways to tell equal designs apart, each with a text for each side: `seeds 1..5`, `@last`, `@last (2)`."""
     seeds = [seeds_text([run.plan.seed for run in side.runs]) for side in sides]
-    references = ["" if index in with_chosen_name else _short_reference(side) for index, side in enumerate(sides)]
+    references = [
+        "" if name else short_reference(side.name, side.runs[0]) for side, name in zip(sides, chosen, strict=True)
+    ]
     numbered = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
     return [seeds, references, numbered]
 
@@ -144,9 +144,11 @@ def name_designs(
     titles = []
     for side, title in zip(sides, _titles(labels, title_words), strict=True):
         titles.append(title or title_if_empty or first_setup(side).experiment)
+    if any(labels == setting.words for setting in settings):
+        labels = [""] * len(labels)  # they only repeat a setting, as `fsync=1ms` and `fsync=5ms` of `--group-by` do
     return Names(
         titles=tuple(titles),
-        labels=tuple(_labels_unless_repeated(labels, settings)),
+        labels=tuple(labels),
         settings=tuple(settings),
         words=tuple(map(tuple, words)),
         usual=tuple(usual),
@@ -186,10 +188,9 @@ def _tags_of(side: Runs) -> set[str]:
     return {tag for run in side.runs for tag in read_marks(run.path).tags}
 
 
-def _short_reference(side: Runs) -> str:
-    """The name as requested, except that a run's folder is shortened to its id."""
-    run = side.runs[0]
-    return run.origin.run if run.path.name in side.name else side.name
+def short_reference(name: str, first_run: StoredRun) -> str:
+    """A side's name as requested, except that a run's folder is shortened to its id."""
+    return first_run.origin.run if first_run.path.name in name else name
 
 
 def _labels(sides: Sequence[Designs]) -> list[str]:
@@ -303,9 +304,3 @@ def _texts_that_tell_apart(titles: Sequence[str], texts: Sequence[str]) -> list[
     for title, text in zip(titles, texts, strict=True):
         texts_by_title.setdefault(title, set()).add(text)
     return [text if len(texts_by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]
-
-
-def _labels_unless_repeated(labels: Sequence[str], settings: Sequence[Setting]) -> Sequence[str]:
-    """Empty labels if they only repeat a setting, as `fsync=1ms` and `fsync=5ms` of `--group-by` do."""
-    is_repeated = any(list(labels) == setting.words for setting in settings)
-    return [""] * len(labels) if is_repeated else labels

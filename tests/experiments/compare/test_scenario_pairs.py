@@ -1,13 +1,14 @@
 """Sides under scenarios: which cells, places and points are compared, and the tables that show them."""
 
 import pytest
+from msgspec.structs import replace
 from support.stores.compared_runs import stored
 from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.sides.all_pairs import identical_scenarios, pair_sides
-from splitbrain.experiments.compare.sides.pairing import match
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, match
 from splitbrain.experiments.compare.sides.points import scenario_titles, split_by_point
 from splitbrain.experiments.compare.sides.prepared import prepare
 from splitbrain.experiments.compare.sides.scenarios import (
@@ -15,6 +16,7 @@ from splitbrain.experiments.compare.sides.scenarios import (
     runs_in_shared_cells,
     shown_tables,
     tables_by_design,
+    tables_of_sides,
     worst_places,
 )
 from splitbrain.experiments.define.scenario import ScenarioPlan
@@ -40,8 +42,9 @@ def sides_of(*sides):
 
 def prepared(*sides):
     """The sides with their titles, and their tables of scenarios."""
-    result = prepare(sides_of(*sides), pooled=False, for_json=False)
-    return result.sides, result.scenario_tables
+    measured, _ = prepare(sides_of(*sides))
+    titled = [ComparableSide(replace(side, title=side.name), runs) for side, runs in measured]
+    return titled, tables_of_sides(measured)
 
 
 def ids(runs):
