@@ -68,12 +68,12 @@ class Comparison:
     def _repr_html_(self) -> str:
         """The page in a frame of its own, so that its styles and scripts can't reach the notebook."""
         from splitbrain.experiments.views.report.bundle import with_runs  # here: it loads DuckDB
+        from splitbrain.experiments.views.report.comparison_page import PageOptions
 
         is_baseline_chosen = self._gate is not None or self._compared.is_baseline_chosen
+        options = PageOptions({}, self._compared.lost, self._metrics, is_baseline_chosen=is_baseline_chosen)
         with UserImports():
-            page = with_runs(
-                self._sides, {}, lost=self._compared.lost, metrics=self._metrics, is_baseline_chosen=is_baseline_chosen
-            )
+            page = with_runs(self._sides, options)
         html = page.html().replace("<head>", f"<head>{OWN_LINKS}", 1)
         return (
             f'<iframe title="{escape(page.title)}" sandbox="allow-scripts" srcdoc="{escape(html)}" '

@@ -478,7 +478,9 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.views.report.series": ("compat.report_series",),
     "experiments.views.report.services": ("experiments.views.overview.services",),
     "experiments.views.report.side_sections": ("compat.report",),
+    "experiments.views.report.strips": ("experiments.views.report.axes", "compat.report"),
     "experiments.views.report.surfaces": ("experiments.views.overview.surfaces",),
+    "experiments.views.report.verdicts": ("compat.report",),
     "experiments.views.report.words": (
         "experiments.results.overview.formatting",
         "compat.amounts",

@@ -31,7 +31,7 @@ from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.report import bundle
 from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.comparison_page import sides_of_group
+from splitbrain.experiments.views.report.comparison_page import PageOptions, sides_of_group
 from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
@@ -107,14 +107,9 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
         if subject.is_run:
             page = _run_page(runs[0], steps=steps)
         else:
-            page = bundle.with_runs(
-                subject.sides,
-                with_sort(subject.commands, sort),
-                lost=subject.lost,
-                metrics=metrics,
-                sort=sort,
-                is_baseline_chosen=subject.is_baseline_chosen,
-            )
+            commands = with_sort(subject.commands, sort)
+            options = PageOptions(commands, subject.lost, metrics, sort, subject.is_baseline_chosen)
+            page = bundle.with_runs(subject.sides, options)
     ids = [run.origin.run for run in runs]
     return _written(page, path, is_named=out is not None, show=show, ids=ids, lost=subject.lost)
 

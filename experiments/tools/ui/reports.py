@@ -19,8 +19,9 @@ from splitbrain.experiments.tools.ui.served import served_entry, served_run
 from splitbrain.experiments.tools.ui.sweep import sweep_sections
 from splitbrain.experiments.views.report.bundle import stored_scene, with_runs
 from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.comparison_page import sides_of_group, sides_page
-from splitbrain.experiments.views.report.markup import Child, h, with_code
+from splitbrain.experiments.views.report.comparison_page import PageOptions, sides_of_group, sides_page
+from splitbrain.experiments.views.report.elements import caveat
+from splitbrain.experiments.views.report.markup import Child, h
 from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.report.survival_cells import MOST_SCENES
@@ -61,18 +62,14 @@ def group() -> Response:
 
 def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[str], actions: Child) -> Response:
     """The page of some sides; with `save` in the address, as the file that `splitbrain report` writes."""
-    metrics = request.args.getlist("metric")
     is_chosen = is_baseline_chosen(sides, request.args.getlist("pick"), baseline=request.args.get("baseline") or None)
+    options = PageOptions({}, lost, request.args.getlist("metric"), is_baseline_chosen=is_chosen)
     if "save" in request.args:
-        html = with_runs(
-            sides, {}, lost=[*lost, *readable.left_out], metrics=metrics, is_baseline_chosen=is_chosen
-        ).html()
+        html = with_runs(sides, options._replace(lost=[*lost, *readable.left_out])).html()
         return Response(html, headers={"Content-Disposition": 'attachment; filename="comparison.html"'})
-    page = survival_page(
-        sides, {}, _scene, pages=readable.pages, lost=lost, metrics=metrics, is_baseline_chosen=is_chosen
-    )
+    page = survival_page(sides, _scene, options, pages=readable.pages)
     if page is None:
-        page = sides_page(sides, {}, readable.drawn(sides), lost=lost, metrics=metrics, is_baseline_chosen=is_chosen)
+        page = sides_page(sides, readable.drawn(sides), options)
         _add_chart_of_settings(page, sides, readable)
     query = {key: values for key, values in request.args.lists() if key != "token"}
     save = h("a", "Save", href=address(request.path, **query | {"save": ["html"]}), download=True, cls="button primary")
@@ -91,7 +88,7 @@ def in_shell(page: Page, actions: Child, notes: Sequence[str]) -> Response:
     body = (
         h("div", h("nav", links, aria_label="Parts of this page"), h("div", actions, cls="actions"), cls="parts"),
         page.head,
-        [h("p", with_code(note), cls="note caveat") for note in notes],
+        map(caveat, notes),
         [h("section", section.body, id=section.anchor) for section in page.sections],
     )
     return shell(page.title, body, tab="Runs", data=page.data, files=[*page.files, "live.js", "charts.js"])

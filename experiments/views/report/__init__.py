@@ -5,6 +5,6 @@ pages into a comparison's file. Three or more sides open with `design_view.py` a
 
 Charts show the table of users in bins (`series.py`), so the page of a million
 operations is as small as that of a thousand; the rest of a recording is queried by SQL. Only `markup.py`
-turns texts into HTML. The scripts in `page/` draw the charts, and `splitbrain ui` shares them. They need no build
-step: the scripts of a page are concatenated, and so share one scope.
+turns texts into HTML, and `elements.py` has the parts that recur. The scripts in `page/` draw the charts, and
+`splitbrain ui` shares them. They need no build step: the scripts of a page are concatenated, and so share one scope.
 """

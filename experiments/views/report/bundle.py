@@ -15,7 +15,7 @@ from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report import overlay
 from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
+from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
 from splitbrain.experiments.views.report.first_screen import example_of
 from splitbrain.experiments.views.report.markup import Markup
 from splitbrain.experiments.views.report.page import Page
@@ -30,27 +30,9 @@ MOST_BYTES = 8_000_000  # of those pages together
 MOST_MESSAGES = 160_000  # of those pages together; each takes about 20 bytes
 
 
-def with_runs(
-    sides: Sequence[Runs],
-    commands: dict[str, str],
-    *,
-    lost: Sequence[str] = (),
-    metrics: Sequence[str] = (),
-    sort: Sequence[str] = (),
-    is_baseline_chosen: bool = False,
-) -> Page:
+def with_runs(sides: Sequence[Runs], options: PageOptions) -> Page:
     """`sides_page` with the runs' pages, or `survival_page`. An unreadable run is only counted. Raises DamagedRun."""
-    survival = survival_page(
-        sides,
-        commands,
-        stored_scene,
-        pages={},
-        lost=lost,
-        metrics=metrics,
-        sort=sort,
-        is_baseline_chosen=is_baseline_chosen,
-    )
-    if survival:
+    if survival := survival_page(sides, stored_scene, options, pages={}):
         return survival
     runs = by_interest(sides)
     chosen = runs[:MOST_RUNS]
@@ -78,10 +60,7 @@ def with_runs(
     if has_fewer_messages:
         shortened.append("The runs' pages hold only some of their messages: those around anomalies and faults.")
     addresses = {run: f"#run-{run}" for run in templates}
-    drawn = Drawn(addresses, timelines, scenes, shortened)
-    page = sides_page(
-        sides, commands, drawn, lost=lost, metrics=metrics, sort=sort, is_baseline_chosen=is_baseline_chosen
-    )
+    page = sides_page(sides, Drawn(addresses, timelines, scenes, shortened), options)
     return page._replace(inner=tuple(templates.values()))
 
 

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple, TypeAlias
 
+from splitbrain.experiments.views.report.elements import scrollable
 from splitbrain.experiments.views.report.markup import Markup, h
 
 WIDE, TALL = 148, 50  # width and height of a box, in px
@@ -55,25 +56,19 @@ def picture(boxes: Sequence[Box], arrows: Sequence[Arrow], about: str = "Calls b
     marker = h(
         "marker", arrowhead, id="tip", viewBox="0 0 8 8", refX=8, refY=4, markerWidth=7, markerHeight=7, orient="auto"
     )
-    return h(
-        "div",
-        h(
-            "svg",
-            h("defs", marker),
-            [line for line, _ in edges],
-            [_box(box, positions[box.key]) for box in boxes],
-            [words for _, words in edges],
-            viewBox=f"0 0 {width} {height:.0f}",
-            style=f"max-width:{width}px;min-width:{min(width, 640)}px",
-            role="img",
-            aria_label=f"{about}; the tables have the values",
-            cls="calls",
-        ),
-        cls="scroll",
-        tabindex="0",
-        role="region",
-        aria_label=about,
+    svg = h(
+        "svg",
+        h("defs", marker),
+        [line for line, _ in edges],
+        [_box(box, positions[box.key]) for box in boxes],
+        [words for _, words in edges],
+        viewBox=f"0 0 {width} {height:.0f}",
+        style=f"max-width:{width}px;min-width:{min(width, 640)}px",
+        role="img",
+        aria_label=f"{about}; the tables have the values",
+        cls="calls",
     )
+    return scrollable(about, svg)
 
 
 def columns_of(keys: Sequence[str], arrows: Sequence[tuple[str, str]]) -> dict[str, int]:

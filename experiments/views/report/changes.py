@@ -15,10 +15,11 @@ from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.text.amounts import PRECISE, time_text
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.axes import Axis, category_axis, grid_line
-from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
+from splitbrain.experiments.views.report.elements import caveat, folded, note, remark, scrollable
+from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import collapsed
 from splitbrain.experiments.views.report.users_view import every_user
-from splitbrain.experiments.views.report.words import SIGNS, State, table
+from splitbrain.experiments.views.report.words import State, as_sentence, table, word
 
 STATES: dict[str, State] = {"worse": "bad", "better": "ok"}
 MOST_DETAILED = 40  # sides that get tables of their own changes
@@ -59,7 +60,7 @@ def verdict(comparison: Comparison) -> Child:
 
 def warnings(comparison: Comparison) -> list[Markup]:
     """Why the values may describe the clients."""
-    return [h("p", with_code(f"{text[0].upper()}{text[1:]}."), cls="note caveat") for text in comparison.warnings]
+    return [caveat(as_sentence(text)) for text in comparison.warnings]
 
 
 def requested(comparison: Comparison) -> list[Child]:
@@ -82,11 +83,6 @@ def details(comparison: Comparison) -> list[Markup]:
 def what_differs(comparison: Comparison) -> Markup:
     """The settings in which the sides differ, collapsed."""
     return collapsed("differences", "What differs", _differences(comparison))
-
-
-def _folded(comparison: Comparison, summary: str, lines: Child) -> Child:
-    """A part for each side; collapsed if there are many, so that they don't fill the screen."""
-    return lines if len(comparison.tables) < NAMED_SIDES else h("details", h("summary", summary), lines)
 
 
 def _state(comparison: Comparison) -> tuple[State, str]:
@@ -114,25 +110,22 @@ def _headed(comparison: Comparison, content: Callable[[Comparison, str], Child])
 
 def _values(row: MetricRow) -> list[Child]:
     """Each side's median, above its range."""
-    texts = (
-        (wording.median_text(spread, row.unit), wording.range_text(spread, row.unit))
-        for spread in (row.spread_a, row.spread_b)
-    )
-    return [[median, h("span", spread, cls="more") if spread else None] for median, spread in texts]
+    spreads = row.spread_a, row.spread_b
+    return [(wording.median_text(side, row.unit), remark(wording.range_text(side, row.unit))) for side in spreads]
 
 
 def _changes(comparison: Comparison) -> Markup:
     """The section with each side's metrics against those of the baseline."""
     parts: list[Child] = [h("p", MEDIANS, cls="lead")]
     if len(comparison.sides) > MOST_DETAILED:
-        parts.append(h("p", f"These are the first {MOST_DETAILED} of {len(comparison.sides)} sides.", cls="note"))
+        parts.append(note(f"These are the first {MOST_DETAILED} of {len(comparison.sides)} sides."))
     parts += requested(comparison)
     footnotes = dict.fromkeys(wording.footnote(part, of) for part, of in comparison.tables)
-    parts += [h("p", note, cls="note") for note in footnotes if note]
-    parts += [h("p", f"Note: {note}", cls="note") for note in comparison.notes]
+    parts += map(note, footnotes)
+    parts += [note(f"Note: {text}") for text in comparison.notes]
     if others := {row.name for row in _others(comparison)}:
         tables = _headed(comparison, lambda part, of: _metrics(part, _others(part), of, _plans(comparison)))
-        parts.append(h("details", h("summary", f"All other metrics ({len(others)})"), tables))
+        parts.append(folded(f"All other metrics ({len(others)})", tables))
     return h("div", parts)
 
 
@@ -148,29 +141,17 @@ def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str, plans:
     """One side's metrics with their intervals, drawn on one axis."""
     rows = [row for row in among if row.of == of]
     edge = _edge(rows)
-    cells: list[list[Child]] = [
-        [
-            [
-                with_margin(title_of(row.name), row.name, plans),
-                h("span", wording.remark(row), cls="more") if wording.remark(row) else None,
-            ],
-            _word(wording.assessment(row)),
-            *_values(row),
-            wording.change(row),
-            wording.interval(row),
-            _forest(row, edge),
-        ]
-        for row in rows
-    ]
+    cells: list[list[Child]] = []
+    for row in rows:
+        name = with_margin(title_of(row.name), row.name, plans), remark(wording.remark(row))
+        change = wording.change(row), wording.interval(row), _forest(row, edge)
+        cells.append([name, _word(wording.assessment(row)), *_values(row), *change])
     head = ["metric", "", comparison.title("a"), comparison.title(of), "change", "95% interval", ""]
     return table(head, cells, figures=2, stack=True)
 
 
 def _word(text: str) -> Markup:
-    state = STATES.get(text)
-    if state is None:
-        return h("span", text, cls="still")
-    return h("span", h("span", SIGNS[state], aria_hidden="true"), " ", text, cls=f"word {state}")
+    return word(STATES[text] == "ok", yes=text, no=text) if text in STATES else h("span", text, cls="still")
 
 
 def _edge(rows: Sequence[MetricRow]) -> float:
@@ -207,12 +188,10 @@ def _shift(comparison: Comparison) -> Markup:
         for part, of in comparison.tables
         if (rows := wording.shown_shift(part, of))
     ]
-    return h(
-        "div",
-        h("p", introduction, cls="lead"),
-        _folded(comparison, "The chart of each side", pictures),
-        h("details", h("summary", "The same as a table"), _headed(comparison, _shift_table)),
-    )
+    if len(comparison.tables) >= NAMED_SIDES:  # so many would fill the screen
+        pictures = [folded("The chart of each side", pictures)]
+    as_table = folded("The same as a table", _headed(comparison, _shift_table))
+    return h("div", h("p", introduction, cls="lead"), pictures, as_table)
 
 
 def _shift_picture(rows: Sequence[ShiftRow]) -> Markup:
@@ -231,15 +210,9 @@ def _shift_picture(rows: Sequence[ShiftRow]) -> Markup:
         parts.append(h("circle", title, cx=at, cy=y.px(row.ratio), r=5))
         parts.append(h("text", _percentile(row.per_mille), x=at, y=SHIFT_HEIGHT - 12, cls="middle"))
     parts.append(h("path", d=line, cls="line", style="stroke:var(--series-1)"))
-    svg = h(
-        "svg",
-        parts,
-        viewBox=f"0 0 {SHIFT_WIDTH} {SHIFT_HEIGHT}",
-        role="img",
-        aria_label="Change of each percentile; the table below has the values",
-        cls="shift",
-    )
-    return h("div", svg, cls="scroll", tabindex="0", role="region", aria_label="Change in latency by percentile")
+    label = "Change of each percentile; the table below has the values"
+    svg = h("svg", parts, viewBox=f"0 0 {SHIFT_WIDTH} {SHIFT_HEIGHT}", role="img", aria_label=label, cls="shift")
+    return scrollable("Change in latency by percentile", svg)
 
 
 def _shift_grid(y: Axis) -> Markup:
@@ -271,17 +244,13 @@ def _ms(value: float) -> str:
 
 
 def _shift_table(comparison: Comparison, of: str) -> Child:
-    cells: list[list[Child]] = [
-        [
-            _percentile(row.per_mille),
-            *(spread.text(_ms) if spread else "" for spread in (row.spread_a, row.spread_b)),
-            wording.relative(row.ratio),
-            ""
-            if row.low is None or row.high is None
-            else f"{wording.relative(row.low)} to {wording.relative(row.high)}",
-        ]
-        for row in wording.shown_shift(comparison, of)
-    ]
+    cells: list[list[Child]] = []
+    for row in wording.shown_shift(comparison, of):
+        values = (spread.text(_ms) if spread else "" for spread in (row.spread_a, row.spread_b))
+        interval = ""
+        if row.low is not None and row.high is not None:
+            interval = f"{wording.relative(row.low)} to {wording.relative(row.high)}"
+        cells.append([_percentile(row.per_mille), *values, wording.relative(row.ratio), interval])
     head = ["percentile", comparison.title("a"), comparison.title(of), "change", "95% interval"]
     return table(head, cells, figures=1) if cells else None
 
@@ -290,12 +259,8 @@ def _differences(comparison: Comparison) -> Markup:
     if not comparison.differs:
         return h("p", "Nothing: the same settings, versions, machine and commit.", cls="empty")
     letters = [side.letter for side in comparison.sides]
-    rows: list[list[Child]] = [
-        [
-            difference.path,
-            difference.kind,
-            *(wording.value_text(difference.path, difference.values.get(letter)) for letter in letters),
-        ]
-        for difference in comparison.differs
-    ]
+    rows: list[list[Child]] = []
+    for difference in comparison.differs:
+        values = (wording.value_text(difference.path, difference.values.get(letter)) for letter in letters)
+        rows.append([difference.path, difference.kind, *values])
     return table(["setting", "kind", *map(comparison.title, letters)], rows, stack=True)

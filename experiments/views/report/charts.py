@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple, TypeAlias
 
+from splitbrain.experiments.views.report.elements import folded, note, scrollable, titled
 from splitbrain.experiments.views.report.harm_areas import LAYERS
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.series import NO_ANSWER
@@ -65,9 +66,8 @@ def over_time(drawn: dict[str, Any]) -> Markup:
         more_meters_note(drawn["meters"]["more"]),
         chart("roles", f"Roles and terms{more}", ROLES_KEY) if has_roles else chart("roles", f"Servers{more}", UP_KEY),
     )
-    return h(
-        "div",
-        h("h2", "Over time"),
+    return titled(
+        "Over time",
         h("p", about, cls="lead"),
         h("div", cls="tools", data_tools="time"),
         h("p", cls="said", data_part="reading", role="status"),
@@ -114,7 +114,7 @@ def spread(curves: list[dict[str, Any]], *, more: str = "") -> Markup:
         f" Unanswered ones count as the slowest.{more}"
     )
     caption = h("figcaption", h("h3", "How long operations took"))
-    return h("div", h("figure", caption, h("div", cls="chart", data_chart="curves")), h("p", about, cls="note"))
+    return h("div", h("figure", caption, h("div", cls="chart", data_chart="curves")), note(about))
 
 
 def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
@@ -125,39 +125,32 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
     """
     about = "A line per node, an arrow per message, a cross where one was lost. "
     about += "A click hides a kind or a node; with alt it hides all others."
-    title = h("h2", "Messages in space and time")
+    title = "Messages in space and time"
     if recorded is None:
-        how = (
-            [" Run it again with them: ", h("code", command)] if command else " Set record: messages in the experiment."
-        )
-        return h("div", title, h("p", "This run did not record its messages.", how, cls="empty"))
+        how: Child = " Set record: messages in the experiment."
+        if command:
+            how = " Run it again with them: ", h("code", command)
+        return titled(title, h("p", "This run did not record its messages.", how, cls="empty"))
     kept, total = recorded["count"], recorded["total"]
     some = f" Of {total:,} messages the {kept:,} around anomalies and faults are on this page." if kept < total else ""
+    diagram = h("div", cls="chart", data_part="chart")
     parts: list[Child] = [
         h("div", cls="tools", data_part="stops"),
         h("div", cls="tools", data_part="tools"),
         h("div", h("span", "Kinds"), _part("kinds"), cls="chips"),
         h("div", h("span", "Nodes"), _part("nodes"), cls="chips"),
-        h(
-            "div",
-            h("div", cls="chart", data_part="chart"),
-            data_part="frame",
-            tabindex="0",
-            role="group",
-            aria_label=DIAGRAM,
-        ),
+        h("div", diagram, data_part="frame", tabindex="0", role="group", aria_label=DIAGRAM),
         h("p", cls="said", data_part="said", role="status"),
-        _listed("list", "Messages in view as a table", TABLE),
+        _message_table(),
     ]
-    return h("div", title, h("p", about, some, cls="lead"), parts, id="spacetime", cls="spacetime")
+    return titled(title, h("p", about, some, cls="lead"), parts, id="spacetime", cls="spacetime")
 
 
-def _listed(part: str, title: str, columns: Columns) -> Markup:
+def _message_table() -> Markup:
     """An empty table that the script fills with what is in view."""
-    head = h("tr", [h("th", name, scope="col", cls=cls) for name, cls in columns])
-    table = h("table", h("thead", head), h("tbody"))
-    body = h("div", table, cls="scroll", tabindex="0", role="region", aria_label=title)
-    return h("details", h("summary", title), body, data_part=part)
+    title = "Messages in view as a table"
+    head = h("tr", [h("th", name, scope="col", cls=cls) for name, cls in TABLE])
+    return folded(title, scrollable(title, h("table", h("thead", head), h("tbody"))), data_part="list")
 
 
 def _part(name: str) -> Markup:
@@ -172,13 +165,13 @@ def chart(name: str, title: str, keys: tuple[Key, ...]) -> Markup:
 def unmarked_note(checks: Iterable[str]) -> Markup | None:
     """A note on the failed checks that have no mark, so that nobody takes them for passed."""
     names = ", ".join(dict.fromkeys(checks))
-    return h("p", f"Failed without naming a time, so not marked: {names}.", cls="note") if names else None
+    return note(f"Failed without naming a time, so not marked: {names}.") if names else None
 
 
 def more_meters_note(names: Iterable[str]) -> Markup | None:
     """A note on the counters and gauges that have no chart, if there are any."""
     listed = ", ".join(dict.fromkeys(names))
-    return h("p", f"There are too many counters and gauges to draw these: {listed}.", cls="note") if listed else None
+    return note(f"There are too many counters and gauges to draw these: {listed}.") if listed else None
 
 
 def meter_chart(name: str, meaning: str) -> Markup:

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.views.report.elements import remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.tally import Tally, check_tallies, expectation_tallies
 from splitbrain.experiments.views.report.words import SIGNS, state_of, table, word
@@ -24,7 +25,7 @@ def checks_table(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup | 
     checks = check_tallies(runs)
     rows: list[list[Child]] = [
         [
-            name if name in checks else [h("code", name), h("span", "expectation", cls="more")],
+            name if name in checks else [h("code", name), remark("expectation")],
             *(_cell(of_column.get(name), pages) for of_column in tallies),
         ]
         for name in checks | expectation_tallies(runs)
@@ -45,5 +46,5 @@ def _cell(tally: Tally | None, pages: Mapping[str, str]) -> Child:
         h("a", SIGNS[state], href=pages.get(run.origin.run), cls=state, title=f"seed {run.plan.seed}: {result}")
         for run, result, state in sorted(each, key=lambda one: one[0].plan.seed)
     ]
-    unknown = h("span", f"unknown in {len(tally.unknown)}", cls="more") if tally.failed and tally.unknown else None
+    unknown = remark(f"unknown in {len(tally.unknown)}") if tally.failed and tally.unknown else None
     return [_result(tally), unknown, h("div", squares, cls="squares") if tally.total <= SQUARES else None]

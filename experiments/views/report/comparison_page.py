@@ -32,11 +32,13 @@ from splitbrain.experiments.views.report import changes, first_screen, harms_vie
 from splitbrain.experiments.views.report.checks_table import checks_table
 from splitbrain.experiments.views.report.design_charts import design_charts
 from splitbrain.experiments.views.report.design_view import blocks_view, design_view
+from splitbrain.experiments.views.report.elements import caveat, note
 from splitbrain.experiments.views.report.group_outcome import GroupOutcome, group_outcome
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
-from splitbrain.experiments.views.report.page import Page, Section, details_section
+from splitbrain.experiments.views.report.page import Page, Section, details_section, optional_section
 from splitbrain.experiments.views.report.scene import scene
 from splitbrain.experiments.views.report.users_view import users_alone, users_compared
+from splitbrain.experiments.views.report.words import as_sentence
 
 MOST_SCENES = 12  # sides with strips
 
@@ -50,6 +52,16 @@ class Drawn(NamedTuple):
     notes: Sequence[str] = ()  # sentences on what is left out
 
 
+class PageOptions(NamedTuple):
+    """What the command adds to the sides of a page."""
+
+    commands: dict[str, str]  # what a suggested command does -> the command
+    lost: Sequence[str] = ()  # a line for each run that the sides lack
+    metrics: Sequence[str] = ()  # those that are compared, in place of the usual ones
+    sort: Sequence[str] = ()  # the values of `--sort`, for the table of designs
+    is_baseline_chosen: bool = False  # the user named the baseline, so that a table of designs has outcomes
+
+
 def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]:
     """A side for each design. If no run is lost, a resumed sweep has repeated each unfinished one."""
     current = runs if lost else [run for run in runs if run.state == "complete"] or runs
@@ -57,60 +69,39 @@ def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]
     return designs if len(designs) > 1 else by_point(current)
 
 
-def sides_page(
-    sides: Sequence[Runs],
-    commands: dict[str, str],
-    drawn: Drawn,
-    *,
-    lost: Sequence[str] = (),
-    metrics: Sequence[str] = (),
-    sort: Sequence[str] = (),
-    is_baseline_chosen: bool = False,
-) -> Page:
-    """The whole page: the answer, then the charts over time, the checks and the details.
-
-    Args:
-        lost: a line for each run that the sides lack.
-        metrics: those that are compared, in place of the usual ones.
-        sort: the values of `--sort`, for the table of designs.
-        is_baseline_chosen: whether the user named the baseline, so that a table of designs has outcomes.
-    """
+def sides_page(sides: Sequence[Runs], drawn: Drawn, options: PageOptions) -> Page:
+    """The whole page: the answer, then the charts over time, the checks and the details."""
     sides = list(map(completed, sides))
-    comparison, left_out = compared(sides, metrics, lost, with_shift=len(sides) <= changes.MOST_DETAILED)
-    comparison = comparison and comparison.with_baseline(is_chosen=is_baseline_chosen).with_sort(sort)
+    comparison, left_out = compared(sides, options, with_shift=len(sides) <= changes.MOST_DETAILED)
     columns = columns_of(sides, comparison)
     runs = [run for column in columns for run in column.runs]
-    outcome = group_outcome(runs, lost)
+    outcome = group_outcome(runs, options.lost)
     strips, strip_data = _strips(columns, drawn.scenes)
     curves = side_sections.latency_curves_of(columns)
-    checks = [part for part in (checks_table(columns, drawn.pages), outcome.tables()) if part]
     results = first_screen.overview_of(columns, is_group_ok=outcome.is_met)
     figures = first_screen.figures(results, users_compared(comparison) if comparison else users_alone(*columns[0]))
     changed = changes.details(comparison) if comparison else []
-    cells = _cells(results, columns, comparison)
     has_many = comparison is not None and has_design_table(comparison)
-    harms_sections = [first_screen.harms_section(cells, title="Periods")] if cells else []
+    periods = optional_section(
+        "harms", "Periods", *_cells(columns, comparison), first_screen.asked_for(results), cls="answer"
+    )
     sections = [
-        *(harms_sections if has_many else []),
-        *([Section("strips", "What happened", strips)] if strips else []),
-        *([] if has_many else harms_sections),
+        *(periods + strips if has_many else strips + periods),
         *([Section("time", "Over time", overlay.section(runs, drawn.timelines))] if drawn.timelines else []),
-        *([Section("checks", "Checks", h("div", h("h2", "Checks"), checks))] if checks else []),
+        *optional_section("checks", "Checks", checks_table(columns, drawn.pages), outcome.tables()),
         *side_sections.charts(columns, curves),
-        details_section(figures, changed, side_sections.details(columns, commands, drawn.pages)),
+        details_section(figures, changed, side_sections.details(columns, options.commands, drawn.pages)),
     ]
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
-    caveats = (*caveats_of(columns, comparison), *left_out, *drawn.notes)
-    notes = [h("p", with_code(caveat), cls="note caveat") for caveat in caveats]
     state = state_of(results, outcome, first_screen.judged_runs(columns).values())
-    heading = first_screen.heading(title, _facts(results, comparison, state), runs)
+    against = changes.sides_text(comparison) if comparison else None
     failures = first_screen.failures(columns, drawn.pages)
     head = h(
         "header",
-        heading,
+        first_screen.heading(title, [against, results.facts, None if results.checks else "no checks", state], runs),
         answer_of(results, comparison, outcome, drawn.pages, failures=failures if has_many else None),
         None if has_many else failures,
-        notes,
+        map(caveat, (*caveats_of(columns, comparison), *left_out, *drawn.notes)),
         cls="head answer",
     )
     data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
@@ -125,9 +116,7 @@ def completed(side: Runs) -> Runs:
     return side._replace(runs=runs)
 
 
-def compared(
-    sides: Sequence[Runs], metrics: Sequence[str], lost: Sequence[str], *, with_shift: bool
-) -> tuple[Comparison | None, list[str]]:
+def compared(sides: Sequence[Runs], options: PageOptions, *, with_shift: bool) -> tuple[Comparison | None, list[str]]:
     """The comparison of the sides that have a complete run, if two have, and sentences on the others."""
     if len(sides) == 1:
         runs = sides[0].runs
@@ -145,9 +134,10 @@ def compared(
     if len(whole) < 2:
         return None, notes
     comparison = compare_sides(
-        whole[:MOST_SIDES], metrics=metrics, with_shift=with_shift, with_identical=with_shift, brief=True
+        whole[:MOST_SIDES], metrics=options.metrics, with_shift=with_shift, with_identical=with_shift, brief=True
     )
-    return comparison.with_lost(lost), notes
+    comparison = comparison.with_lost(options.lost).with_baseline(is_chosen=options.is_baseline_chosen)
+    return comparison.with_sort(options.sort), notes
 
 
 def _has_complete_run(side: Runs) -> bool:
@@ -215,7 +205,7 @@ def _settings_beside_titles(comparison: Comparison, *, is_of_group: bool) -> Chi
         is_in_titles = all(word in title for word, title in zip(setting.words, titles, strict=True))
         if not is_in_titles and (setting.is_axis or not is_of_group):
             texts.append(f"{setting.title} ({', '.join(setting.texts)})")
-    return h("p", f"{' and '.join(titles)} differ in {some(texts)}.", cls="note") if texts else None
+    return note(f"{' and '.join(titles)} differ in {some(texts)}.") if texts else None
 
 
 def _is_of_group(comparison: Comparison) -> bool:
@@ -232,21 +222,13 @@ def _banner(results: Overview, outcome: GroupOutcome, problems: Sequence[Child])
     return verdicts.banner("unsure", "Not complete", f"{results.verdict}.", problems)
 
 
-def _cells(results: Overview, columns: Sequence[Runs], comparison: Comparison | None) -> list[Markup]:
-    """The periods, and what the files ask for. Those of two sides have all that is quoted."""
-    cells: list[Markup | None]
+def _cells(columns: Sequence[Runs], comparison: Comparison | None) -> Sequence[Markup | None]:
+    """The tables of periods. Those of two sides have all that is quoted."""
     if comparison and comparison.harms and (not _is_of_group(comparison) or len(comparison.sides) == 2):
         tables = shown_tables(comparison, full=True, with_named=False)
-        cells = [harms_view.drawn(table, title=title) for title, table in tables]
-    else:
-        tables = shown_tables(comparison, full=True, with_named=False, with_cells=False) if comparison else []
-        cells = [first_screen.periods_table(columns), *harms_view.numbers(tables)]
-    return [part for part in (*cells, first_screen.asked_for(results)) if part]
-
-
-def _facts(results: Overview, comparison: Comparison | None, state: Markup) -> list[Child]:
-    sides = changes.sides_text(comparison) if comparison else None
-    return [sides, first_screen.facts_of(results), None if results.checks else "no checks", state]
+        return [harms_view.drawn(table, title=title) for title, table in tables]
+    tables = shown_tables(comparison, full=True, with_named=False, with_cells=False) if comparison else []
+    return [first_screen.periods_table(columns), *harms_view.numbers(tables)]
 
 
 def state_of(results: Overview, outcome: GroupOutcome, cases: Iterable[Sequence[Run]]) -> Markup:
@@ -256,13 +238,13 @@ def state_of(results: Overview, outcome: GroupOutcome, cases: Iterable[Sequence[
     return h("b", results.verdict + untested, cls=f"word {state}", id="ok")
 
 
-def _strips(columns: Sequence[Runs], scenes: Mapping[str, dict[str, Any]]) -> tuple[Markup | None, dict[str, Any]]:
+def _strips(columns: Sequence[Runs], scenes: Mapping[str, dict[str, Any]]) -> tuple[list[Section], dict[str, Any]]:
     by_name = {name: [scenes[run.origin.run] for run in runs if run.origin.run in scenes] for name, runs in columns}
     if not (names := [name for name, of_runs in by_name.items() if of_runs]):
-        return None, {}
+        return [], {}
     markup, data = scene({name: by_name[name] for name in names[:MOST_SCENES]})
-    note = f"The strips show the first {MOST_SCENES} of {len(names)} sides." if len(names) > MOST_SCENES else None
-    return h("div", markup, h("p", note, cls="note") if note else None), data
+    more = f"The strips show the first {MOST_SCENES} of {len(names)} sides." if len(names) > MOST_SCENES else None
+    return [Section("strips", "What happened", h("div", markup, note(more)))], data
 
 
 def caveats_of(columns: Sequence[Runs], comparison: Comparison | None) -> Iterator[str]:
@@ -270,7 +252,7 @@ def caveats_of(columns: Sequence[Runs], comparison: Comparison | None) -> Iterat
     summaries = {name: [run.summary for run in runs if run.summary] for name, runs in columns}
     if untested := untested_in((run.plan, run.summary) for _, runs in columns for run in runs):
         yield f"Untested: {'; '.join(untested)}."
-    yield from (f"{line[0].upper()}{line[1:]}." for line in leader_lines(summaries))
+    yield from map(as_sentence, leader_lines(summaries))
     ran_out = clients_ran_out_in({name: side_sections.measured(runs) for name, runs in columns})
     if ran_out and not comparison:  # which has its own warning
         yield f"Note: {ran_out}."

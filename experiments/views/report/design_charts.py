@@ -9,6 +9,7 @@ from splitbrain.experiments.compare.sides.setups import setups_of
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.elements import folded, note, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.row_chart import ChartRow, row_chart
 from splitbrain.experiments.views.report.setting_lines import ONLY_LINE, Lines, line_labels, lines_to_draw
@@ -33,16 +34,8 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
     if not columns or not axes:
         return None
     first, *others = axes
-    return h(
-        "div",
-        h("h2", f"By {first.setting.title}"),
-        _charts(table, columns, first, pages),
-        [
-            h("details", h("summary", f"By {lines.setting.title}"), _charts(table, columns, lines, pages))
-            for lines in others
-        ],
-        id="curve",
-    )
+    further = [folded(f"By {lines.setting.title}", _charts(table, columns, lines, pages)) for lines in others]
+    return titled(f"By {first.setting.title}", _charts(table, columns, first, pages), further, id="curve")
 
 
 def _axes(table: DesignTable) -> list[Lines]:
@@ -96,7 +89,7 @@ def _charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages
         chart = row_chart(column.metric, rows, label=f"{column.title} against {lines.setting.title}")
         figures.append(h("figure", h("figcaption", column.title), chart))
     has_notes_on_names = table.setting_notes and not lines.setting.path
-    on_names = h("p", f"Settings, {'; '.join(table.setting_notes)}.", cls="note") if has_notes_on_names else None
+    on_names = note(f"Settings, {'; '.join(table.setting_notes)}.") if has_notes_on_names else None
     return h("div", figures, cls="small-charts wide"), _notes(table, lines, "A bar marks the table's value."), on_names
 
 
@@ -111,10 +104,10 @@ def _row_names(lines: Lines) -> dict[int, str]:
 
 
 def _notes(table: DesignTable, lines: Lines, on_values: str) -> Child:
-    note = f"A dot is a seed, and a cross one that did not pass. {on_values}"
+    about = f"A dot is a seed, and a cross one that did not pass. {on_values}"
     if len(lines.designs) < len(table.rows) and lines.setting.path:
-        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
-    return h("p", note, cls="note"), [h("p", caveat, cls="note caveat") for caveat in lines.caveats]
+        about += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
+    return note(about), [h("p", text, cls="note caveat") for text in lines.caveats]
 
 
 def _line_charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages: Mapping[str, str]) -> Child:
@@ -129,13 +122,10 @@ def _line_charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, 
     further = []
     for start in range(MOST_LINES, len(names), MOST_LINES):
         batch = names[start : start + MOST_LINES]
-        summary = h("summary", f"{counted(len(batch), 'more line')}: {some(batch)}")
-        further.append(h("details", summary, _figures(table, columns, lines, batch, pages)))
-    return (
-        _figures(table, columns, lines, names[:MOST_LINES], pages),
-        _notes(table, lines, "Lines go through the table's values."),
-        further,
-    )
+        summary = f"{counted(len(batch), 'more line')}: {some(batch)}"
+        further.append(folded(summary, _figures(table, columns, lines, batch, pages)))
+    first = _figures(table, columns, lines, names[:MOST_LINES], pages)
+    return first, _notes(table, lines, "Lines go through the table's values."), further
 
 
 def _figures(

@@ -8,6 +8,7 @@ from splitbrain.experiments.views.blocks.block import Block, Column, Group
 from splitbrain.experiments.views.designs.order import Orders, failures_by_row
 from splitbrain.experiments.views.designs.screen import DesignScreen
 from splitbrain.experiments.views.report.design_headings import Control, Headings, sort_button
+from splitbrain.experiments.views.report.elements import note, scrollable, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 
 BEST = "green: the best value of a column"
@@ -39,7 +40,7 @@ def design_view(
         _table(view, "designs", _head(band, headings.corner(band), headings.cell), rows),
         h("p", screen.order_note, cls="note", id="order", role="status"),
         _remarks(view),
-        [h("p", with_code(note), cls="note") for note in (legend, *screen.notes) if note],
+        [note(with_code(text)) for text in (legend, *screen.notes) if text],
         id="designs",
     )
 
@@ -60,11 +61,8 @@ def blocks_view(blocks: Sequence[Block], *, is_by_period: bool) -> Markup | None
         else:
             body = h("h3", view.title), _block_table(view)
         elements.append(h("div", body, _remarks(view)))
-    return (
-        h("div", h("h2", "Period by period" if is_by_period else "Failure by failure"), elements, id="blocks")
-        if elements
-        else None
-    )
+    title = "Period by period" if is_by_period else "Failure by failure"
+    return titled(title, elements, id="blocks") if elements else None
 
 
 def _block_table(view: Arranged) -> Markup:
@@ -95,7 +93,7 @@ def _head(band: Band, corner: Markup, heading_of: Callable[[Group, Column], Mark
 
 def _table(view: Arranged, cls: str, head: Sequence[Markup], rows: Sequence[Markup]) -> Markup:
     element = h("table", h("thead", head), h("tbody", rows), cls=cls)
-    return h("div", element, cls="scroll", tabindex="0", role="region", aria_label=view.title or "Table of designs")
+    return scrollable(view.title or "Table of designs", element)
 
 
 def _entries(band: Band, row: Row) -> Child:

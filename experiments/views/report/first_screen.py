@@ -7,16 +7,16 @@ from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.results import Overview, overview
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.metric_lines import metric_rows
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.report import harms_view
+from splitbrain.experiments.views.report.elements import folded
 from splitbrain.experiments.views.report.group_outcome import group_outcome
 from splitbrain.experiments.views.report.markup import Child, Markup, h
-from splitbrain.experiments.views.report.page import Section, collapsed
+from splitbrain.experiments.views.report.page import collapsed
 from splitbrain.experiments.views.report.tally import Tally, check_tallies, expectation_tallies
 from splitbrain.experiments.views.report.words import SIGNS, table
 
@@ -28,14 +28,12 @@ _SIGNS = {"ok": SIGNS["ok"], "bad": SIGNS["bad"], "expected": SIGNS["bad"], "uns
 
 
 def overview_of(columns: Sequence[Runs], *, is_group_ok: bool = True) -> Overview:
-    """The overview with a column for each of these."""
+    """The overview with a column for each of these, whose runs come from `with_users`."""
     return overview(_judged(columns), total=sum(len(runs) for _, runs in columns), is_group_ok=is_group_ok)
 
 
 def _judged(columns: Sequence[Runs]) -> dict[str, list[Run]]:
-    return {
-        name: [Run(run.plan, run.summary) for run in map(with_users, runs) if run.summary] for name, runs in columns
-    }
+    return {name: [Run(run.plan, run.summary) for run in runs if run.summary] for name, runs in columns}
 
 
 def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Child:
@@ -43,11 +41,6 @@ def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Ch
     descriptions = dict.fromkeys(run.plan.description for run in runs if run.plan.description)
     line = h("div", h("h1", title), [h("span", fact) for fact in facts if fact], cls="title")
     return line, [h("p", text, cls="about") for text in descriptions], group_outcome(runs, ()).statements()
-
-
-def facts_of(results: Overview) -> str:
-    """The title of an overview without the experiment's name."""
-    return results.facts
 
 
 def judged_runs(columns: Sequence[Runs]) -> dict[str, list[Run]]:
@@ -61,16 +54,11 @@ def periods_table(columns: Sequence[Runs]) -> Markup | None:
     return harms_view.drawn(periods) if periods.all_rows else None
 
 
-def harms_section(body: Child, *, title: str) -> Section:
-    return Section("harms", title, h("div", h("h2", title), body, cls="answer"))
-
-
 def asked_for(results: Overview) -> Markup | None:
     """The metrics that the file names or defines, and its expectations."""
-    passed = [row for row in results.expectations if all(cell.mark in ("ok", "") for cell in row.cells)]
-    expected = [
-        row for row in results.expectations if len(results.expectations) <= MOST_EXPECTATIONS or row not in passed
-    ]
+    expected = list(results.expectations)
+    if len(expected) > MOST_EXPECTATIONS:
+        expected = [row for row in expected if any(cell.mark not in ("ok", "") for cell in row.cells)]
     rows = [*metric_rows(results), *expected]
     return h("div", _table(results, rows), id="asked", cls="results") if rows else None
 
@@ -109,7 +97,7 @@ def failures(columns: Sequence[Runs], pages: Mapping[str, str], *, is_whole_page
     is_one_run = sum(len(runs) for _, runs in columns) == 1  # its banner has the expectations, with their values
     unmet = [] if is_one_run and is_whole_page else list(_unmet(columns))
     if rest := unmet[MOST_UNMET:]:
-        unmet[MOST_UNMET:] = [h("details", h("summary", f"{len(rest)} more that failed"), rest)]
+        unmet[MOST_UNMET:] = [folded(f"{len(rest)} more that failed", rest)]
     lines = [*_anomalies(columns, pages), *unmet]
     return h("div", lines, id="failures" if is_whole_page else None, cls="failures") if lines else None
 
@@ -138,7 +126,7 @@ def _anomalies(columns: Sequence[Runs], pages: Mapping[str, str]) -> Iterator[Ma
         link = h("a", f"run {run.origin.run}, seed {run.plan.seed}", href=address) if address else None
         body = h("pre", "\n".join(steps)) if steps else None
         is_open = not index and (len(names) == 1 or not _is_ok(run))
-        yield h("details", h("summary", side, title, " ", link), body, open=is_open, cls="anomaly")
+        yield folded((side, title, " ", link), body, open=is_open, cls="anomaly")
 
 
 def example_of(tally: Tally) -> StoredRun:

@@ -14,6 +14,7 @@ from splitbrain.experiments.views.overview.claim_words import (
     verdict_text,
 )
 from splitbrain.experiments.views.report import verdicts
+from splitbrain.experiments.views.report.elements import remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import table, word
 
@@ -76,13 +77,9 @@ def _statement(claim: JudgedClaim) -> Markup:
 
 
 def _claims(claims: Sequence[JudgedClaim]) -> Markup:
-    rows: list[list[Child]] = [
-        [
-            claim.id,
-            [statement_text(claim), [h("span", note, cls="more") for note in notes(claim)]],
-            [measured_text(claim), h("span", subject_text(claim), cls="more")],
-            word(claim.as_declared, yes=claim.verdict, no=verdict_text(claim)),
-        ]
-        for claim in claims
-    ]
+    rows: list[list[Child]] = []
+    for claim in claims:
+        says = statement_text(claim), map(remark, notes(claim))
+        measured = measured_text(claim), h("span", subject_text(claim), cls="more")
+        rows.append([claim.id, says, measured, word(claim.as_declared, yes=claim.verdict, no=verdict_text(claim))])
     return table(["claim", "says", "measured", "verdict"], rows, stack=True)

@@ -9,6 +9,7 @@ from splitbrain.experiments.views.designs.sides import ShownTable
 from splitbrain.experiments.views.overview.heads import first_leaders
 from splitbrain.experiments.views.report import words
 from splitbrain.experiments.views.report.cell_charts import CellCharts
+from splitbrain.experiments.views.report.elements import note, scrollable
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.tables.layout import Footnotes
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmRow, HarmTable
@@ -41,10 +42,7 @@ def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda
     body = h("tbody", [h("tr", h("th", text, scope="row"), row) for text, row in zip(titles, cells, strict=True)])
     cls, label = ("harms", "Table of harms") if table.is_of_scenarios else ("harms periods", "Table of periods")
     element = h("table", head, body, cls=cls, style=f"--columns:{len(heads)}", data_by_design=has_row_of_design)
-    frame = h("div", element, cls="scroll", tabindex="0", role="region", aria_label=label)
-    return h(
-        "div", charts.legend(), frame, [h("p", text, cls="note") for text in (table.summary, *notes.texts) if text]
-    )
+    return h("div", charts.legend(), scrollable(label, element), map(note, (table.summary, *notes.texts)))
 
 
 def numbers(tables: Sequence[ShownTable]) -> list[Markup]:

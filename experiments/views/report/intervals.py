@@ -9,6 +9,7 @@ from typing import NamedTuple
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction, Interval
 from splitbrain.experiments.results.overview.formatting import precise_time
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.elements import scrollable
 from splitbrain.experiments.views.report.markup import Markup, h
 
 LETTER_PX, LANE_PX, BAR_PX, TOP_PX, FOOT_PX = 7.2, 46, 26, 10, 34
@@ -42,14 +43,11 @@ def picture(found: Contradiction) -> Markup:
     ]
     about = f"{counted(len(bars), 'operation')} of {counted(len(owners), 'client')} as intervals"
     size: dict[str, str | int] = {"height": height, "role": "img"}
-    return h(
-        "div",
+    return scrollable(
+        f"Operations around: {found.words}",
         h("svg", map(_name, owners, range(len(owners))), width=names_px, aria_label="Processes", cls="owners", **size),
         h("svg", elements, width=round(width), aria_label=about, **size),
         cls="scroll intervals",
-        tabindex="0",
-        role="region",
-        aria_label=f"Operations around: {found.words}",
     )
 
 

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.judge.models import LINEARIZABLE, implications, rows_of
 from splitbrain.experiments.views.report.call_graph import Box, picture
+from splitbrain.experiments.views.report.elements import titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import table, word
 
@@ -38,9 +39,8 @@ def models_map(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> Markup
     ]
     arrows = [(source, target, ("", "", "")) for source, target in implications()]
     about = f"In each box, from left to right: {', '.join(systems)}. An arrow leads to what a model implies."
-    return h(
-        "div",
-        h("h2", "Models of consistency"),
+    return titled(
+        "Models of consistency",
         table(["model", *systems], cells),
         h("p", about),
         picture(boxes, arrows, "Which model implies which"),

@@ -16,6 +16,7 @@ from splitbrain.experiments.results.overview.formatting import precise_time
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.source import Source
 from splitbrain.experiments.views.report import breaks, charts, meter_lines, series
+from splitbrain.experiments.views.report.elements import titled
 from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.served import users_of
 from splitbrain.experiments.views.report.tally import has_failed_check
@@ -141,9 +142,8 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
         charts.more_meters_note(name for one in timelines.values() for name in one["moreMeters"]),
         [charts.explained_chart(name, title, meaning) for name, (title, meaning) in CHARTS.items()],
     ]
-    return h(
-        "div",
-        h("h2", "Over time"),
+    return titled(
+        "Over time",
         h("p", about, cls="lead"),
         h("noscript", h("p", "The charts need JavaScript: open this file in a browser.", cls="empty")),
         h("div", h("div", data_part="choices"), h("div", data_part="zoom"), cls="tools"),

@@ -7,6 +7,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from splitbrain.experiments.views.report.elements import folded, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, data_block, h
 
 FILES = Path(__file__).with_name("page")
@@ -32,6 +33,7 @@ SCRIPTS = (
 """Concatenated in this order into the one script of every page."""
 STYLES = ("style.css", "scene.css", "save_chart.css")
 START = "pages.js"  # the end of that script
+FOOTER = "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere."
 
 
 class Section(NamedTuple):
@@ -44,12 +46,17 @@ class Section(NamedTuple):
 
 def collapsed(name: str, title: str, *body: Child) -> Markup:
     """A part of `details_section`, which shows only its title until the reader opens it."""
-    return h("details", h("summary", title), body, id=name, cls="collapsed")
+    return folded(title, body, id=name, cls="collapsed")
 
 
 def details_section(*parts: Child) -> Section:
     """The last section of a page, with what few readers need."""
-    return Section("details", "Details", h("div", h("h2", "Details"), parts))
+    return Section("details", "Details", titled("Details", parts))
+
+
+def optional_section(anchor: str, title: str, *parts: Child, **attributes: str) -> list[Section]:
+    """A section under its title; none if all its parts are empty."""
+    return [Section(anchor, title, titled(title, parts, **attributes))] if any(parts) else []
 
 
 class Page(NamedTuple):
@@ -81,7 +88,7 @@ class Page(NamedTuple):
             "div",
             h("a", "Skip to the results", href=f"#{prefix}content", cls="skip"),
             bar(home, links, "Parts of this page"),
-            h("main", self.head, sections, _foot(), id=f"{prefix}content"),
+            h("main", self.head, sections, h("footer", FOOTER), id=f"{prefix}content"),
             [data_block(name, value) for name, value in self.data.items()],
             id="page",
         )
@@ -118,12 +125,8 @@ def policy_for(files: Sequence[Path]) -> str:
 
     So a run's text could do no harm even if it were parsed as markup.
     """
-    digest = _digest(_script(files))
+    digest = base64.b64encode(hashlib.sha256(_script(files).encode()).digest()).decode()
     return f"default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'sha256-{digest}'"
-
-
-def _foot() -> Markup:
-    return h("footer", "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere.")
 
 
 def _script(files: Sequence[Path]) -> Markup:
@@ -134,7 +137,3 @@ def _script(files: Sequence[Path]) -> Markup:
 @cache
 def _joined(suffix: str, *files: Path) -> str:
     return "\n".join(file.read_text(encoding="utf-8") for file in files if file.suffix == suffix)
-
-
-def _digest(script: str) -> str:
-    return base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()

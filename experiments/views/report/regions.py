@@ -4,6 +4,7 @@ from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_o
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.text.amounts import PRECISE, number_text
+from splitbrain.experiments.views.report.elements import scrollable, titled
 from splitbrain.experiments.views.report.markup import Markup, h
 
 
@@ -13,11 +14,9 @@ def section(plan: Plan) -> Markup:
     try:
         profile = profile_of(plan.cluster.latency)
     except UnknownProfile:
-        return h("div", h("h2", "Regions"), h("p", "The latency profile is not known here.", cls="empty"))
-    parts = [h("h2", "Regions"), h("p", _about(plan, profile, names), cls="lead")]
-    if len(names) > 1:
-        parts.append(_matrix(plan, profile, names))
-    return h("div", parts)
+        return titled("Regions", h("p", "The latency profile is not known here.", cls="empty"))
+    matrix = _matrix(plan, profile, names) if len(names) > 1 else None
+    return titled("Regions", h("p", _about(plan, profile, names), cls="lead"), matrix)
 
 
 def rtt_ms(plan: Plan, profile: Profile, source: str, target: str) -> float | None:
@@ -55,11 +54,5 @@ def _matrix(plan: Plan, profile: Profile, names: list[str]) -> Markup:
         rows.append(h("tr", h("th", source, scope="row"), cells))
     head = h("tr", h("th", "from, to", scope="col"), [h("th", name, scope="col", cls="figure") for name in names])
     caption = h("caption", h("span", "Median round trips in ms, from row to column."))
-    return h(
-        "div",
-        h("table", caption, h("thead", head), h("tbody", rows), cls="matrix"),
-        cls="scroll",
-        tabindex="0",
-        role="region",
-        aria_label="Round trips between regions",
-    )
+    table = h("table", caption, h("thead", head), h("tbody", rows), cls="matrix")
+    return scrollable("Round trips between regions", table)

@@ -36,9 +36,10 @@ from splitbrain.experiments.views.report import (
     verdicts,
 )
 from splitbrain.experiments.views.report import charts as figures
+from splitbrain.experiments.views.report.elements import caveat, folded, note, titled
 from splitbrain.experiments.views.report.group_outcome import GroupOutcome, group_outcome
-from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
-from splitbrain.experiments.views.report.page import Page, Section, collapsed, details_section
+from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.page import Page, Section, collapsed, details_section, optional_section
 from splitbrain.experiments.views.report.scene import scene, scene_of
 from splitbrain.experiments.views.report.served import strips_in, users_of
 from splitbrain.experiments.views.report.users_view import users_alone
@@ -56,8 +57,6 @@ BY_REGION = {
     "p99.9": "latency_p99_9_ms",
     "longest": "latency_max_ms",
 }
-
-
 OPEN = 3  # contradictions that are shown at first; the others are collapsed
 
 
@@ -90,10 +89,9 @@ def run_page(source: Source, commands: Commands, *, most_messages: int | None = 
     together = group_outcome([stored], ())
     results = first_screen.overview_of([_column(stored)])
     periods = first_screen.periods_table([_column(stored)])
-    below_strips = [part for part in (periods, first_screen.asked_for(results)) if part]
     sections = [
         Section("strips", "What happened", strips),
-        *([first_screen.harms_section(below_strips, title="Periods")] if below_strips else []),
+        *optional_section("harms", "Periods", periods, first_screen.asked_for(results), cls="answer"),
         *([Section("violations", "Violations", _violations(gathered))] if gathered.wrong else []),
         Section("time", "Over time", figures.over_time(gathered.drawn)),
         Section("verdicts", "Checks", h("div", verdicts.section(stored.summary, commands.shown), together.tables())),
@@ -165,7 +163,7 @@ def _gather(source: Source, most_messages: int | None = None) -> PageData:
 
 def _head(stored: StoredRun, results: Overview, together: GroupOutcome) -> Markup:
     plan = stored.plan
-    facts = [first_screen.facts_of(results), f"run {stored.origin.run}"]
+    facts = [results.facts, f"run {stored.origin.run}"]
     ran_out = clients_ran_out(stored.summary.metrics) if stored.summary else None
     return h(
         "header",
@@ -174,7 +172,7 @@ def _head(stored: StoredRun, results: Overview, together: GroupOutcome) -> Marku
         if results.ok and not together.is_met
         else verdicts.outcome(stored),
         first_screen.failures([_column(stored)], {}),
-        h("p", with_code(f"Note: {ran_out}."), cls="note caveat") if ran_out else None,
+        caveat(f"Note: {ran_out}.") if ran_out else None,
         cls="head answer",
     )
 
@@ -183,7 +181,7 @@ def _what_ran(stored: StoredRun) -> Child:
     plan = stored.plan
     chips = [h("span", f"{path} = {value_text(path, value)}", cls="chip") for path, value in plan.params.items()]
     lines = (f"started {when(stored)}", *what_ran([(plan, stored.summary)]))
-    return [h("p", line, cls="note") for line in lines], h("div", chips, cls="params") if chips else None
+    return map(note, lines), h("div", chips, cls="params") if chips else None
 
 
 def _violations(gathered: PageData) -> Markup:
@@ -196,26 +194,22 @@ def _violations(gathered: PageData) -> Markup:
     cases = [
         _case(number, contradiction, bool(gathered.recorded)) for number, contradiction in enumerate(gathered.wrong)
     ]
-    rest = h("details", h("summary", f"{len(cases) - OPEN} more of them"), cases[OPEN:]) if len(cases) > OPEN else None
+    rest = folded(f"{len(cases) - OPEN} more of them", cases[OPEN:]) if len(cases) > OPEN else None
     more = f"At least {gathered.wrong_left_out:,} more are not drawn." if gathered.wrong_left_out else None
-    parts = (cases[:OPEN], rest, h("p", more, cls="note") if more else None)
-    return h("div", h("h2", "What contradicts what"), h("p", about, cls="lead"), parts)
+    return titled("What contradicts what", h("p", about, cls="lead"), cases[:OPEN], rest, note(more))
 
 
 def _case(number: int, contradiction: Contradiction, recorded: bool) -> Markup:
     """One contradiction: in words, as a picture, and with a button that jumps to its messages."""
-    title = h(
-        "h3",
-        contradiction.check,
-        h("span", f" · {contradiction.about}", cls="variant") if contradiction.about else None,
-    )
+    about = h("span", f" · {contradiction.about}", cls="variant") if contradiction.about else None
+    title = h("h3", contradiction.check, about)
     button = h("button", "See its messages", type="button", data_stop=number, hidden=True) if recorded else None
     return h("div", title, h("p", contradiction.words), intervals.picture(contradiction), button, cls="case")
 
 
 def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
     """The distribution, and percentiles by the region of the clients."""
-    parts: list[Child] = [h("h2", "Latency"), figures.spread(curves)]
+    parts: list[Child] = [figures.spread(curves)]
     summary, topology = source.stored.summary, source.recording.topology
     if summary is not None and summary.metrics:
         client_regions = list(dict.fromkeys(topology.regions[client] for client in topology.clients))
@@ -224,8 +218,8 @@ def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
             rows.append(_by_region(summary, None))
         parts.append(table(["clients in", *BY_REGION], rows, figures=1))
         left_out = of_latencies(summary.metrics, summary.effects)
-        parts.append(h("p", f"In this table, {left_out}.", cls="note") if left_out else None)
-    return h("div", parts)
+        parts.append(note(f"In this table, {left_out}.") if left_out else None)
+    return titled("Latency", parts)
 
 
 def _by_region(summary: Summary, region: str | None) -> list[Child]:

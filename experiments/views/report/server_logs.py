@@ -9,6 +9,7 @@ from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.user_code import kept_code
 from splitbrain.experiments.text.printable import printable
+from splitbrain.experiments.views.report.elements import folded, note, titled
 from splitbrain.experiments.views.report.markup import Child, h
 from splitbrain.experiments.views.report.page import Section
 
@@ -26,18 +27,19 @@ def sections(run: StoredRun) -> list[Section]:
     versions = defaultdict(list)
     for path in (path for path in files if path.suffix == ".version"):
         versions[_end_of(path)].append(path.stem)
-    parts: list[Child] = [h("h2", kind_of(run.plan).title)]
-    parts += [(h("h3", f"Version of {', '.join(names)}"), h("pre", text)) for text, names in versions.items()]
+    parts: list[Child] = [
+        (h("h3", f"Version of {', '.join(names)}"), h("pre", text)) for text, names in versions.items()
+    ]
     about = f"The last {SHOWN_BYTES // 1000} kB of each. {kind_of(run.plan).about_logs}"
-    parts += [h("h3", "Logs"), h("p", about, cls="note")]
+    parts += [h("h3", "Logs"), note(about)]
     parts += [_folded(f"{FOLDER}/{path.name}", _end_of(path)) for path in files if path.suffix == ".log"]
     if (code := kept_code(run.path)) is not None:
         parts += [h("h3", "Your code"), [_folded(Path(file.path).name, file.text) for file in code.files]]
-    return [Section("servers", "Servers", h("div", parts))]
+    return [Section("servers", "Servers", titled(kind_of(run.plan).title, parts))]
 
 
 def _folded(title: str, text: str) -> Child:
-    return h("details", h("summary", title), h("pre", printable(text), tabindex="0"))
+    return folded(title, h("pre", printable(text), tabindex="0"))
 
 
 def _end_of(path: Path) -> str:

@@ -11,6 +11,7 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.services import BY_CALLER, BY_SERVICE, by_service
 from splitbrain.experiments.views.report.call_graph import Box, picture
 from splitbrain.experiments.views.report.call_steps import steps
+from splitbrain.experiments.views.report.elements import folded, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.saturation import saturated
 from splitbrain.experiments.views.report.words import table
@@ -55,14 +56,13 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
     callers = [[f"{edge.caller} → {edge.service}", *_cells(metrics, BY_CALLER, edge.label)] for edge in edges]
     about = "Requests after the warm-up, from clients and from other services. A latency is what the caller saw."
-    return h(
-        "div",
-        h("h2", "Services"),
+    return titled(
+        "Services",
         h("p", about, cls="lead"),
         h("div", picture(boxes, arrows), cls="calls-wide"),
         steps(boxes, arrows, saturation),
         table(["service", *columns], services, figures=1),
-        h("details", h("summary", "By caller"), table(["caller and service", *BY_CALLER], callers, figures=1)),
+        folded("By caller", table(["caller and service", *BY_CALLER], callers, figures=1)),
     )
 
 

@@ -21,8 +21,9 @@ from splitbrain.experiments.results.store.summary import StepRecord, notes_on
 from splitbrain.experiments.text.decoding import decoded
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.views.report.bands import FaultImpact
+from splitbrain.experiments.views.report.elements import folded, note, remark, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
-from splitbrain.experiments.views.report.words import table
+from splitbrain.experiments.views.report.words import as_sentence, table
 
 FAULTS_SHOWN = 200
 FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
@@ -34,7 +35,7 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: object =
 
     Programs of the first releases pass `skipped`.
     """
-    parts: list[Child] = [h("h2", "Faults")]
+    parts: list[Child] = []
     if not rows:
         parts.append(h("p", "No fault was injected in this run.", cls="empty"))
     else:
@@ -42,13 +43,13 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: object =
         workloads = workloads_of(stored.plan)
         timeout_note = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
         if timeout_note:
-            parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
+            parts.append(note(with_code(as_sentence(timeout_note))))
         if len(rows) > FAULTS_SHOWN:
-            parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
+            parts.append(note(f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here."))
     notes = notes_on(_steps(stored, rows))
-    parts += [h("p", short_lists(note), cls="note") for note in notes[:FAULTS_SHOWN]]
-    parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
-    return h("div", parts)
+    parts += [note(short_lists(text)) for text in notes[:FAULTS_SHOWN]]
+    parts += [note(as_sentence(line)) for line in timeline.limits(stored.plan)]
+    return titled("Faults", parts)
 
 
 def _steps(stored: StoredRun, rows: list[FaultImpact]) -> tuple[StepRecord, ...]:
@@ -67,19 +68,9 @@ def _faults(rows: list[FaultImpact]) -> Markup:
     for row in rows:
         fault = row.fault
         lasted = "until the end" if fault.healed_ns is None else precise_time(fault.healed_ns - fault.injected_ns)
-        recovered = recovery_text(row.recovery)
-        name = [fault.fault, h("span", fault.step, cls="more") if fault.step else None]
+        name, detail = (fault.fault, remark(fault.step)), h("span", shown_detail(fault), cls="nodes")
         counts = (f"{row.hit.messages:,}", f"{row.hit.operations:,}", f"{row.hit.nodes:,}")
-        cells.append(
-            [
-                name,
-                h("span", shown_detail(fault), cls="nodes"),
-                at(fault.injected_ns),
-                lasted,
-                recovered,
-                *counts,
-            ]
-        )
+        cells.append([name, detail, at(fault.injected_ns), lasted, recovery_text(row.recovery), *counts])
     head = ["fault", "what it did", "at", "for", "recovery", "messages hit", "unanswered", "nodes down"]
     caption = "Recovery: from the injection until operations succeeded again and kept succeeding. "
     caption += "Messages hit: dropped, delayed, duplicated or corrupted. "
@@ -92,20 +83,15 @@ def plan_section(stored: StoredRun) -> Markup:
     data = base64.b64encode(encode(stored.plan)).decode()
     save = h("a", "Save plan.json", href=f"data:application/json;base64,{data}", download="plan.json")
     anywhere = (save, " and run it anywhere: ", h("code", "splitbrain run plan.json"), ".")
-    parts: list[Child] = [
-        h("h2", "Plan"),
-        h(
-            "p",
-            "Every setting of this run with defaults filled in, except those that are none. ",
-            anywhere,
-            cls="lead",
-        ),
-        h("div", [_group(name, rows) for name, rows in _groups(stored).items()], cls="groups"),
-    ]
-    parts.append(file_given(stored))
+    about = "Every setting of this run with defaults filled in, except those that are none. "
     plan = msgspec.json.format(msgspec.json.encode(stored.plan), indent=2).decode()
-    parts.append(h("details", h("summary", "plan.json"), h("pre", plan, tabindex="0")))
-    return h("div", parts)
+    return titled(
+        "Plan",
+        h("p", about, anywhere, cls="lead"),
+        h("div", [_group(name, rows) for name, rows in _groups(stored).items()], cls="groups"),
+        file_given(stored),
+        folded("plan.json", h("pre", plan, tabindex="0")),
+    )
 
 
 def _groups(stored: StoredRun) -> dict[str, list[tuple[str, str]]]:
@@ -156,8 +142,7 @@ def file_given(stored: StoredRun) -> Markup | None:
         return None
     given = checksums.read(stored.path, EXPERIMENT, checksums.load(stored.path)) or b""
     text = decoded(given[:FILE_BYTES], "replace")
-    about = h("summary", "The experiment file, as it was given")
-    return h("details", about, h("pre", text, tabindex="0")) if text else None
+    return folded("The experiment file, as it was given", h("pre", text, tabindex="0")) if text else None
 
 
 def machine_section(stored: StoredRun) -> Markup:
@@ -173,7 +158,7 @@ def machine_section(stored: StoredRun) -> Markup:
     versions = [(name, str(version)) for name, version in origin.versions.items()]
     machine = [(name.removesuffix("_bytes"), _machine(name, value)) for name, value in origin.machine.items()]
     groups = (_group("this run", run), _group("versions", versions), _group("machine", machine))
-    return h("div", h("h2", "Versions and machine"), h("div", groups, cls="groups"))
+    return titled("Versions and machine", h("div", groups, cls="groups"))
 
 
 def _machine(name: str, value: Any) -> str:

@@ -15,16 +15,16 @@ from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Metrics, as_in_cells, key_metrics, summary_text, value_in
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.what_ran import what_sides_ran
 from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.charts import spread
 from splitbrain.experiments.views.report.distribution import curve_of, measured_waits
+from splitbrain.experiments.views.report.elements import note, remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.models_map import models_map
-from splitbrain.experiments.views.report.page import Section, collapsed
+from splitbrain.experiments.views.report.page import Section, collapsed, optional_section
 from splitbrain.experiments.views.report.setup_view import file_given
 from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.surfaces import drawn
@@ -43,18 +43,16 @@ def charts(columns: Sequence[Runs], curves: list[dict[str, Any]]) -> list[Sectio
     models = models_map({name: [run.summary.verdicts for run in of_side if run.summary] for name, of_side in columns})
     judged = [(run.plan, run.summary) for run in runs if run.summary]
     matrices = [drawn(surface) for surface in surfaces(judged)] if len(by_point(runs)) == len(columns) else []
-    about = _about_curves(columns)
     return [
         *([Section("models", "Models", models)] if models else []),
-        *([Section("surfaces", "Over the matrix", h("div", h("h2", "Over the matrix"), matrices))] if matrices else []),
+        *optional_section("surfaces", "Over the matrix", matrices),
         *tradeoff_section(columns),
-        *([Section("latency", "Latency", h("div", h("h2", "Latency"), spread(curves, more=about)))] if curves else []),
+        *optional_section("latency", "Latency", spread(curves, more=_about_curves(columns)) if curves else None),
     ]
 
 
 def details(columns: Sequence[Runs], commands: dict[str, str], pages: Mapping[str, str]) -> list[Markup]:
     """The tables that few readers need, collapsed."""
-    columns = [Runs(name, [with_users(run) for run in runs]) for name, runs in columns]
     runs = [run for column in columns for run in column.runs]
     metrics = metrics_of(runs)
     return [
@@ -72,7 +70,7 @@ def what_ran(columns: Sequence[Runs], commands: dict[str, str]) -> Markup:
     lines = [f"group {group}, {when(run)}" for group, run in reversed(groups.items())]
     lines += what_sides_ran({name: [(run.plan, run.summary) for run in of_side] for name, of_side in columns})
     firsts = {run.plan.experiment: run for run in reversed(runs)}
-    notes = [h("p", line, cls="note") for line in lines]
+    notes = map(note, lines)
     return collapsed("file", "What ran", notes, map(file_given, firsts.values()), verdicts.command_list(commands))
 
 
@@ -89,7 +87,7 @@ def metric_table(columns: Sequence[Runs], metrics: list[str]) -> Markup:
         metric = MetricName.parse(name).metric
         meaning = METRICS[metric].formula if metric in METRICS else ""
         cells = (summary_text(name, [run.summary for run in side.runs], precise_value) for side in columns)
-        about = h("span", h("code", name), f": {meaning}" if meaning else "", cls="more")
+        about = remark((h("code", name), f": {meaning}" if meaning else ""))
         rows.append([[_title(name, columns), about], *cells])
     head = [statistic_name(max(len(side.runs) for side in columns)) or "metric", *(side.name for side in columns)]
     return table(head, rows, figures=1)
@@ -151,21 +149,17 @@ def distribution(columns: Sequence[Runs], metric: str) -> Markup:
     rows, bounds = {}, set()
     for side in columns:
         titles = [f"{run.origin.run}, seed {run.plan.seed}" for run in side.runs]
-        titled = list(zip(titles, measured(side.runs), strict=True))
-        rows[side.name] = [(title, value_in(metric, metrics)) for title, metrics in titled]
-        bounds |= {title for title, metrics in titled if is_lower_bound(metric, metrics)}
+        by_run = list(zip(titles, measured(side.runs), strict=True))
+        rows[side.name] = [(title, value_in(metric, metrics)) for title, metrics in by_run]
+        bounds |= {title for title, metrics in by_run if is_lower_bound(metric, metrics)}
     return strip(metric, rows, bounds=bounds)
 
 
 def _check(name: str, valid: bool | str) -> Markup:
     """A check's name with a symbol for its verdict, which a tooltip and screen readers spell out."""
     verdict = {"ok": "passed", "bad": "failed", "unsure": "unknown"}[state_of(valid)]
-    return h(
-        "span",
-        word(valid, yes=name, no=name, unknown=name),
-        h("span", f" {verdict}", cls="visually-hidden"),
-        title=verdict,
-    )
+    spoken = h("span", f" {verdict}", cls="visually-hidden")
+    return h("span", word(valid, yes=name, no=name, unknown=name), spoken, title=verdict)
 
 
 def run_link(run: str, pages: Mapping[str, str]) -> Markup:
@@ -190,7 +184,7 @@ def run_list(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup:
     head = ["run", "variant", "seed", "outcome", "checks", *(_title(name, columns) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""
     without = next((run.origin.run for run in runs if run.origin.run not in pages), None)
-    about: list[Child] = ["Each run links to its own page."] if without is None else []
+    about: list[Child] = ["Each run links to its own page."]
     if without is not None:
         about = ["To make the page of a run without a link: ", h("code", f"splitbrain report {without}"), "."]
     return collapsed("runs", "Runs", h("p", about, more, cls="lead"), table(head, rows, figures=5))

@@ -4,14 +4,15 @@ Positions are shares of the width, so that a strip is legible on a phone too.
 """
 
 from collections.abc import Collection, Mapping, Sequence
+from functools import partial
 from statistics import median
 
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.report.axes import WIDE as WIDE  # a released name of this module
 from splitbrain.experiments.views.report.axes import Axis, is_wide
+from splitbrain.experiments.views.report.elements import remark
 from splitbrain.experiments.views.report.markup import Markup, h
 
 ROW_PX = 26
@@ -31,64 +32,37 @@ def strip(
     definition = metric_definition(metric)
     if high - low < definition.least * (abs(high) if definition.least_is == "share" else 1):
         low = high = median(values)  # a difference that does not matter must not look large
-    scale = Scale(low, high)
-    strips = [_row(metric, name, runs, scale=scale, bounds=bounds) for name, runs in rows.items()]
-    return h("div", strips, _axis(metric, scale), cls="strip")
-
-
-class Scale:
-    """Maps values to positions on an axis, in per cent."""
-
-    def __init__(self, low: float, high: float) -> None:
-        self.low, self.high = low, high
-        self.logarithmic = is_wide(low, high)
-
-    def __call__(self, value: float) -> str:
-        return Axis(self.low, self.high, is_logarithmic=self.logarithmic).percent(value)
+    x = Axis(low, high, is_logarithmic=is_wide(low, high))
+    strips = [_row(metric, name, runs, x=x, bounds=bounds) for name, runs in rows.items()]
+    return h("div", strips, _axis(metric, x), cls="strip")
 
 
 def _row(
-    metric: str, name: str, runs: Sequence[tuple[str, float | None]], *, scale: Scale, bounds: Collection[str]
+    metric: str, name: str, runs: Sequence[tuple[str, float | None]], *, x: Axis, bounds: Collection[str]
 ) -> Markup:
     """One variant's row: its name, its runs as dots on the axis, and its median as a number."""
-
-    def number(value: float) -> str:
-        return precise_value(metric, value)
-
+    number = partial(precise_value, metric)
     y = ROW_PX // 2
-    dots = [
-        h(
-            "circle",
-            h("title", f"{run}: {bounded(number(value), is_bound=run in bounds)}"),
-            cx=scale(value),
-            cy=y,
-            r=4.5,
-        )
-        for run, value in runs
-        if value is not None
-    ]
+    dots = []
+    for run, value in runs:
+        if value is not None:
+            title = h("title", f"{run}: {bounded(number(value), is_bound=run in bounds)}")
+            dots.append(h("circle", title, cx=x.percent(value), cy=y, r=4.5))
     values = over_seeds((value for _, value in runs), (run in bounds for run, _ in runs))
-    at = values and scale(values.median)
+    at = values and x.percent(values.median)
     tick = h("line", x1=at, x2=at, y1=y - 9, y2=y + 9, cls="median") if at else None
     middle = values.median_text(number) if values else "no value"
-    known = h("span", f"{len(dots)} of {len(runs)} runs", cls="more") if 0 < len(dots) < len(runs) else None
+    known = remark(f"{len(dots)} of {len(runs)} runs") if 0 < len(dots) < len(runs) else None
     line = h("line", x1="0%", x2="100%", y1=y, y2=y, cls="rail")
-    track = h(
-        "svg",
-        line,
-        dots,
-        tick,
-        height=ROW_PX,
-        role="img",
-        aria_label=f"{name}: {counted(len(dots), 'run')}, median {middle}",
-    )
-    value = h("span", middle, known, cls="value")
-    return h("div", h("span", name, title=name, cls="name"), track, value, cls="strip-row")
+    label = f"{name}: {counted(len(dots), 'run')}, median {middle}"
+    track = h("svg", line, dots, tick, height=ROW_PX, role="img", aria_label=label)
+    figure = h("span", middle, known, cls="value")
+    return h("div", h("span", name, title=name, cls="name"), track, figure, cls="strip-row")
 
 
-def _axis(metric: str, scale: Scale) -> Markup:
+def _axis(metric: str, x: Axis) -> Markup:
     """The axis, labelled with the smallest and the largest value."""
-    ends = dict.fromkeys(precise_value(metric, value) for value in (scale.low, scale.high))
+    ends = dict.fromkeys(precise_value(metric, value) for value in (x.low, x.high))
     low, *high = (h("span", text) for text in ends)
-    middle = h("span", "logarithmic") if scale.logarithmic else None
+    middle = h("span", "logarithmic") if x.is_logarithmic else None
     return h("div", low, middle, high, cls="strip-axis" if high else "strip-axis alone")

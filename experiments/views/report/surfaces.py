@@ -10,6 +10,7 @@ from statistics import median
 from splitbrain.experiments.define.plan.plan import last_word
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.overview.surfaces import AxisValues, Surface
+from splitbrain.experiments.views.report.elements import scrollable
 from splitbrain.experiments.views.report.markup import Markup, h
 
 
@@ -29,15 +30,11 @@ def drawn(surface: Surface) -> Markup:
     heads = [h("th", f"{last_word(surface.axes[1])} {column}", scope="col", cls="figure") for column in columns]
     lines = " and ".join(precise_value(surface.metric, claimed) for claimed in surface.figures)
     about = f" A line marks where it passes {lines}, as claimed." if lines else ""
-    return h(
-        "div",
+    return scrollable(
+        f"{surface.title} over {surface.axes[0]} and {surface.axes[1]}",
         h("h3", surface.title),
         h("p", f"The median over the runs, and their range.{about}", cls="lead"),
         h("table", h("thead", h("tr", h("th", "", scope="col"), heads)), h("tbody", body), cls="matrix"),
-        cls="scroll",
-        tabindex="0",
-        role="region",
-        aria_label=f"{surface.title} over {surface.axes[0]} and {surface.axes[1]}",
     )
 
 

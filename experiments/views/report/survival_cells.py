@@ -17,6 +17,7 @@ from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.survival.table import Scenario, Survival
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.report import first_screen, side_sections, verdicts
+from splitbrain.experiments.views.report.elements import caveat, note, titled
 from splitbrain.experiments.views.report.harm_list import harm_list
 from splitbrain.experiments.views.report.harm_strips import strips_of
 from splitbrain.experiments.views.report.markup import Markup, h
@@ -113,18 +114,14 @@ def drawn(panel: Panel, by_id: Mapping[str, StoredRun], pages: Mapping[str, str]
         f"The whole page of run {summary.run}": shlex.join(["splitbrain", "report", folder, "--open"]),
         "Run it again": shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"]),
     }
-    title = f"{panel.design}: {panel.title}" + f", seed {plan.seed}" * (len(ids) > 1)
+    title = f"{panel.design}: {panel.title}" + (f", seed {plan.seed}" if len(ids) > 1 else "")
     lacking = f"Strips are missing: a recording can't be read, or the page is at its limit of {MOST_SCENES} runs."
     return h(
         "div",
-        h(
-            "div",
-            h("h2", title),
-            harm_list(Run(plan, summary), [run for run in panel.calm if run.plan.seed == plan.seed]),
-        ),
-        None if all(run in scenes for run in opened) else h("p", lacking, cls="note caveat"),
+        titled(title, harm_list(Run(plan, summary), [run for run in panel.calm if run.plan.seed == plan.seed])),
+        None if all(run in scenes for run in opened) else caveat(lacking),
         first_screen.failures([Runs(panel.design, failed)], pages, is_whole_page=False),
-        h("p", "Runs: ", [(side_sections.run_link(run, pages), " ") for run in ids], cls="note"),
+        note(("Runs: ", [(side_sections.run_link(run, pages), " ") for run in ids])),
         verdicts.command_list(commands),
         id=anchor_of(panel.design_cell),
         cls="cell",

@@ -20,6 +20,7 @@ from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.report import changes, first_screen, harms_view, side_sections, survival_cells
 from splitbrain.experiments.views.report.checks_table import checks_table
 from splitbrain.experiments.views.report.comparison_page import (
+    PageOptions,
     answer_of,
     caveats_of,
     columns_of,
@@ -27,9 +28,10 @@ from splitbrain.experiments.views.report.comparison_page import (
     completed,
     state_of,
 )
+from splitbrain.experiments.views.report.elements import caveat, folded, note
 from splitbrain.experiments.views.report.group_outcome import group_outcome
-from splitbrain.experiments.views.report.markup import Child, h, with_code
-from splitbrain.experiments.views.report.page import Page, Section, details_section
+from splitbrain.experiments.views.report.markup import Child, h
+from splitbrain.experiments.views.report.page import Page, Section, details_section, optional_section
 from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.table import HarmTable
@@ -39,85 +41,71 @@ FILES = ("survival.css", "survival.js")
 
 def survival_page(
     sides: Sequence[Runs],
-    commands: dict[str, str],
     read_scene: Callable[[Path], dict[str, Any]],
+    options: PageOptions,
     *,
     pages: Mapping[str, str],
-    lost: Sequence[str],
-    metrics: Sequence[str] = (),
-    sort: Sequence[str] = (),
-    is_baseline_chosen: bool = False,
 ) -> Page | None:
     """The page; None unless the sides make up one group of scenarios, or each is one. Raises DamagedRun.
 
     Args:
         pages: id of a run -> the address of its page, for those that have one.
-        lost: a line for each run that the sides lack.
-        metrics: those that are compared, in place of the usual ones.
-        sort: the values of `--sort`, for the table of designs.
-        is_baseline_chosen: as for `sides_page`.
     """
     runs = [run for side in sides for run in side.runs]
     if not (all(scenario_of(run.plan) for run in runs) or has_fault_variants([run.plan for run in runs])):
         return None
     sides = list(map(completed, sides))
     runs = [run for side in sides for run in side.runs]
-    is_group = len({run.origin.group for run in runs}) == 1 and (bool(lost) or len(runs) >= runs[0].origin.group_size)
+    is_whole = bool(options.lost) or len(runs) >= runs[0].origin.group_size
+    is_group = is_whole and len({run.origin.group for run in runs}) == 1
     if not is_group and not all(survival_of(_complete(side.runs)) for side in sides):
         return None
     comparison, not_compared = None, list[str]()
     if not is_group or _are_designs(sides):
-        comparison, not_compared = compared(sides, metrics, lost, with_shift=False)
-        comparison = comparison and comparison.with_baseline(is_chosen=is_baseline_chosen).with_sort(sort)
-    if metrics and comparison is None:  # they compare the failures of one design
+        comparison, not_compared = compared(sides, options, with_shift=False)
+    if options.metrics and comparison is None:  # they compare the failures of one design
         return None
     chosen = None if is_group else comparison
     by_design = _tables(runs, chosen)
     if not (found := list(by_design.values())):
         return None
     by_id = {run.origin.run: run for run in runs}
-    tables = [(one, harm_table(one)) for one in found]
+    tables = list(map(harm_table, found))
     designs = [column for design, one in by_design.items() for column in _columns(design, one, by_id)]
-    outcome = group_outcome(runs, lost)
+    outcome = group_outcome(runs, options.lost)
     results = first_screen.overview_of(designs, is_group_ok=outcome.is_met)
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     fabrics = "on " + " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for run in runs))
     state = state_of(results, outcome, [runs for table in found for runs in table.cases])
-    harms = [_table(design, *pair) for design, pair in zip(by_design, tables, strict=True)]
+    harms = list(map(_table, by_design, found, tables))
     has_cells_below = comparison is not None and has_design_table(comparison)
     caveats = (*_left_out(found), *not_compared, *caveats_of(designs, comparison))
     head = (
         first_screen.heading(title, [fabrics, words.size_text(found[-1]), state], runs),
-        None if chosen else [h("p", line, cls="note") for line in words.facts(found[0])[:1]],
+        None if chosen else map(note, words.facts(found[0])[:1]),
         answer_of(results, comparison, outcome, pages),
         None if has_cells_below else harms,
         _numbers(comparison),
-        [h("p", with_code(text), cls="note caveat") for text in caveats],
+        map(caveat, caveats),
     )
     panels: list[survival_cells.Panel] = []
     for design, table in by_design.items():
         panels += survival_cells.panels_of(table, design, is_comparison=bool(chosen))
     frame, scenes = survival_cells.read_scenes(panels, by_id, read_scene)
     drawn = [survival_cells.drawn(panel, by_id, pages, scenes) for panel in panels]
-    cells = h("div", drawn, frame, id="cells", data_first=_first_anchor([harms for _, harms in tables]))
-    checks = [part for part in (checks_table(designs, pages), outcome.tables()) if part]
+    cells = h("div", drawn, frame, id="cells", data_first=_first_anchor(tables))
     sections = [
-        *([Section("harms", "Harms", h("div", h("h2", "Harms"), harms, cls="answer"))] if has_cells_below else []),
+        *optional_section("harms", "Harms", harms if has_cells_below else None, cls="answer"),
         Section("strips", "What happened", cells),
-        *([Section("checks", "Checks", h("div", h("h2", "Checks"), checks))] if checks else []),
+        *optional_section("checks", "Checks", checks_table(designs, pages), outcome.tables()),
         details_section(
             changes.what_differs(comparison) if comparison else None,
             side_sections.run_list(columns_of(sides, comparison), pages),
-            side_sections.what_ran(designs, commands),
+            side_sections.what_ran(designs, options.commands),
         ),
     ]
-    return Page(
-        f"{title}, {counted(len(runs), 'run')}",
-        h("header", head, cls="head answer"),
-        sections,
-        {"cells": scenes},
-        files=FILES,
-    )
+    header = h("header", head, cls="head answer")
+    return Page(f"{title}, {counted(len(runs), 'run')}", header, sections, {"cells": scenes}, files=FILES)
 
 
 def _are_designs(sides: Sequence[Runs]) -> bool:
@@ -158,8 +146,7 @@ def _table(design: str, survival: Survival, harms: HarmTable) -> Child:
     """The table, and collapsed below it the places that it joins or leaves out."""
     opener = survival_cells.opener(survival)
     every = harms_view.drawn(harms.by_place(), opener)
-    places = h("details", h("summary", "Each failure at each place"), every, cls="places")
-    return harms_view.drawn(harms, opener, title=design), places
+    return harms_view.drawn(harms, opener, title=design), folded("Each failure at each place", every, cls="places")
 
 
 def _first_anchor(tables: Sequence[HarmTable]) -> str | None:

@@ -20,6 +20,7 @@ from splitbrain.experiments.views.report.axes import (
     linear_ticks,
     logarithmic_ticks,
 )
+from splitbrain.experiments.views.report.elements import folded, note
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import table
 
@@ -64,15 +65,15 @@ def sweep_chart(
     for name in names:
         medians = {value: spread.median for value, spread in _by_setting(series[name]).items()}
         lines.append(Line(series[name], medians))
-    note = "A dot is a run, a cross one that did not pass, and a line joins medians."
+    about = "A dot is a run, a cross one that did not pass, and a line joins medians."
     if len(names) < len(series):
-        note += f" Only {len(names)} of {len(series)} series are drawn; the table has all."
+        about += f" Only {len(names)} of {len(series)} series are drawn; the table has all."
     return h(
         "figure",
         h("figcaption", legend(names)),
         plot(metric, values, lines, label=f"{title or title_of(metric)} against {setting}"),
-        h("p", note, cls="note"),
-        h("details", h("summary", "The medians and ranges as a table"), _table(metric, setting, values, series)),
+        note(about),
+        folded("The medians and ranges as a table", _table(metric, setting, values, series)),
     )
 
 

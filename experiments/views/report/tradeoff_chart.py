@@ -6,6 +6,7 @@ from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.overview.tradeoff import LATENCY, STALE, Point, chart_points
 from splitbrain.experiments.views.report.axes import Axis, grid_line, linear_ticks
+from splitbrain.experiments.views.report.elements import note, titled
 from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.page import Section
 from splitbrain.experiments.views.report.sweep_chart import HEIGHT_PX, vertical_axis
@@ -18,7 +19,7 @@ MOST_NAMES = HEIGHT_PX // LINE_PX
 def tradeoff_section(sides: Sequence[Runs]) -> list[Section]:
     """The section of a comparison's page; none unless its sides differ in stale reads."""
     points = chart_points({name: [run.summary for run in runs if run.summary] for name, runs in sides})
-    return [Section("staleness", "Staleness", h("div", h("h2", TITLE), tradeoff_chart(points)))] if points else []
+    return [Section("staleness", "Staleness", titled(TITLE, tradeoff_chart(points)))] if points else []
 
 
 def tradeoff_chart(points: Sequence[Point]) -> Markup:
@@ -33,13 +34,9 @@ def tradeoff_chart(points: Sequence[Point]) -> Markup:
         h("g", [_dot(point, x, y) for point in points], style="color:var(--kind-0)"),
         _names(points, x, y) if len(points) <= MOST_NAMES else None,
     )
-    note = "A dot is the median over the seeds of one setting; point at it for its figures. Lower left is better."
-    return h(
-        "figure",
-        h("figcaption", "mean latency"),
-        h("svg", marks, height=HEIGHT_PX + 48, role="img", aria_label=TITLE, cls="sweep"),
-        h("p", note, cls="note"),
-    )
+    about = "A dot is the median over the seeds of one setting; point at it for its figures. Lower left is better."
+    svg = h("svg", marks, height=HEIGHT_PX + 48, role="img", aria_label=TITLE, cls="sweep")
+    return h("figure", h("figcaption", "mean latency"), svg, note(about))
 
 
 def _dot(point: Point, x: Axis, y: Axis) -> Markup:

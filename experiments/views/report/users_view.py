@@ -13,6 +13,7 @@ from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.designs.texts import lines_of
+from splitbrain.experiments.views.report.elements import folded, note, scrollable
 from splitbrain.experiments.views.report.markup import Markup, h
 
 MOST_OPEN = 2  # tables, where the sides share several variants or matrix points
@@ -24,7 +25,7 @@ def users_compared(comparison: Comparison) -> Markup | None:
         _drawn(part, sections) for part in comparison.parts if (sections := [one for one in part.users if one.is_main])
     ]
     if rest := drawn[MOST_OPEN:]:
-        drawn[MOST_OPEN:] = [h("details", h("summary", counted(len(rest), "more table")), rest)]
+        drawn[MOST_OPEN:] = [folded(counted(len(rest), "more table"), rest)]
     return h("div", drawn, id="users") if drawn else None
 
 
@@ -53,9 +54,7 @@ def _drawn(part: Comparison, sections: Sequence[Section]) -> Markup:
     titles = (f"by users, {part.point_title}" if part.point else "by users", *(side.title for side in part.sides))
     head = h("thead", h("tr", [h("th", title, scope="col") for title in titles]))
     table = h("table", head, [h("tbody", _rows(section)) for section in sections], cls="users")
-    legend = " ".join(_legend(part, sections))
-    frame = h("div", table, cls="scroll", tabindex="0", role="region", aria_label="Table of users")
-    return h("div", frame, h("p", legend, cls="note") if legend else None)
+    return h("div", scrollable("Table of users", table), note(" ".join(_legend(part, sections))))
 
 
 def _legend(part: Comparison, sections: Sequence[Section]) -> Iterator[str]:

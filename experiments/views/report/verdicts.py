@@ -16,11 +16,10 @@ from splitbrain.experiments.results.store import Expected, StoredRun, Summary
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.reference import glossary
+from splitbrain.experiments.views.report.elements import note, remark, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.views.report.words import SIGNS, State, table, word
 
-CHECKS = ("check", "passed", "passed", "did not pass")
-EXPECTATIONS = ("expectation", "passed", "passed", "did not pass")
 NAMED = 3  # the most failed checks and expectations named in a page's header
 
 
@@ -28,11 +27,8 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     """How a run ended: its display state, a short title, and a sentence with the reason."""
     summary = stored.summary
     if summary is None:
-        return (
-            "unsure",
-            stored.state.capitalize(),
-            "This run has not been checked. The page shows what it has recorded so far.",
-        )
+        reason = "This run has not been checked. The page shows what it has recorded so far."
+        return "unsure", stored.state.capitalize(), reason
     if summary.failed is not None:
         return "bad", "Failed", f"The fabric failed: {summary.failed}"
     if summary.interrupted:
@@ -54,28 +50,28 @@ def _counted(stored: StoredRun, summary: Summary) -> str:
     shown = sorted(name for name in named if summary.ok and summary.verdicts[name].valid is False)
     parts = [f"{', '.join(shown)} failed, as this file expects."] if shown else []
     if results:
-        parts.append(_share(results, ("other check", *CHECKS[1:]) if named else CHECKS))
+        parts.append(_share(results, "other check" if named else "check"))
     if summary.expect:
-        parts.append(_share([line.holds is True for line in summary.expect], EXPECTATIONS))
+        parts.append(_share([line.holds is True for line in summary.expect], "expectation"))
     return " ".join(parts) or "Nothing was checked or expected of this run."
 
 
-def _share(results: Sequence[bool], words: tuple[str, str, str, str]) -> str:
+def _share(results: Sequence[bool], noun: str) -> str:
     """A sentence on how many checks or expectations hold."""
-    noun, singular, plural, negated = words
     if len(results) == 1:
-        return f"The {noun} {singular if results[0] else negated}."
+        return f"The {noun} {'passed' if results[0] else 'did not pass'}."
     if all(results):
-        return f"All {len(results)} {noun}s {plural}."
-    return f"{sum(results)} of {len(results)} {noun}s {singular if sum(results) == 1 else plural}."
+        return f"All {len(results)} {noun}s passed."
+    return f"{sum(results)} of {len(results)} {noun}s passed."
 
 
 def outcome(stored: StoredRun) -> Markup:
     """The banner at the top of a page: how the run ended, what failed, and why."""
     state, words, sentence = ending(stored)
-    broken = all_broken(stored.summary.beside_harms) if stored.summary is not None else []
-    checks = stored.summary.verdicts if stored.summary is not None else {}
-    failed_checks = [name for name, verdict in checks.items() if verdict.valid is False]
+    if (summary := stored.summary) is None:
+        return banner(state, words, sentence)
+    broken = all_broken(summary.beside_harms)
+    failed_checks = [name for name, verdict in summary.verdicts.items() if verdict.valid is False]
     sign = SIGNS[state]
     if broken and state != "ok":
         names = [failure.name for failure in broken]
@@ -83,17 +79,17 @@ def outcome(stored: StoredRun) -> Markup:
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
     elif any(failure.outcome == EXPECTED_FAILURE for failure in broken):
         state, sign, words = "unsure", SIGNS["bad"], EXPECTED_FAILURE.capitalize()
-    if stored.summary is not None and stored.summary.lost_clients:
-        words = f"{words} ({loss_text(stored.summary.lost_clients)})"
-    if stored.summary is not None and (untested := stored.summary.steps_called_untested):
+    if summary.lost_clients:
+        words = f"{words} ({loss_text(summary.lost_clients)})"
+    if untested := summary.steps_called_untested:
         state, words = "unsure" if state == "ok" else state, f"{words}, {counted(len(untested), 'step')} not tested"
     reasons: list[Child] = [
         h("p", h("b", f"{failure.headline}: "), failure.because)
         for failure in broken
         if failure.name not in failed_checks  # the page shows their anomalies
     ]
-    if stored.summary is not None and stored.summary.untested:
-        reasons.append(h("p", h("b", "Untested: "), f"{'; '.join(stored.summary.untested)}."))
+    if summary.untested:
+        reasons.append(h("p", h("b", "Untested: "), f"{'; '.join(summary.untested)}."))
     return banner(state, words, sentence, reasons, sign=sign)
 
 
@@ -106,34 +102,27 @@ def banner(state: State, words: str, sentence: str, reasons: Sequence[Child] = (
 
 def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
     """Each verdict and expectation, and the follow-up commands."""
-    parts: list[Child] = [h("h2", "Checks")]
-    if summary is not None and summary.verdicts:
+    if summary is None:
+        return titled("Checks", command_list(commands))
+    parts: list[Child] = []
+    if summary.verdicts:
         parts.append(_checks(summary))
-    if summary is not None and summary.expect:
+    if summary.expect:
         parts.append(expectations(summary.expect, summary.metrics))
-    if summary is not None and not summary.verdicts and not summary.expect:
+    if not parts:
         parts.append(h("p", "The file names no checks and no expectations.", cls="empty"))
-    if summary is not None:
-        in_header = clients_ran_out(summary.metrics)
-        parts += [
-            h("p", with_code(f"Note: {short_lists(note)}"), cls="note") for note in summary.notes if note != in_header
-        ]
-        parts += [h("p", f"Note: {line}.", cls="note") for line in of_missing_values(summary.no_value, labelled=True)]
-    return h("div", parts, command_list(commands))
+    in_header = clients_ran_out(summary.metrics)
+    parts += [note(with_code(f"Note: {short_lists(text)}")) for text in summary.notes if text != in_header]
+    parts += [note(f"Note: {line}.") for line in of_missing_values(summary.no_value, labelled=True)]
+    return titled("Checks", parts, command_list(commands))
 
 
 def _checks(summary: Summary) -> Markup:
-    rows: list[list[Child]] = [
-        [
-            name,
-            word(verdict.valid),
-            [
-                verdict.reason or f"{checked_text(name, verdict)}.",
-                h("span", _checker_lines().get(name, ""), cls="more"),
-            ],
-        ]
-        for name, verdict in summary.verdicts.items()
-    ]
+    rows: list[list[Child]] = []
+    for name, verdict in summary.verdicts.items():
+        reason = verdict.reason or f"{checked_text(name, verdict)}."
+        rule = h("span", _checker_lines().get(name, ""), cls="more")
+        rows.append([name, word(verdict.valid), (reason, rule)])
     return table(["check", "result", "details"], rows, stack=True)
 
 
@@ -143,20 +132,12 @@ def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = Mappi
     Args:
         metrics: the run's metrics; empty for a group, which gets no notes on what is left out.
     """
-    rows: list[list[Child]] = [
-        [
-            line.text,
-            word(line.holds),
-            h("span", value_words(line), cls="still"),
-            [_meaning(line.text), [h("span", f"{remark}.", cls="more") for remark in _remarks(line, metrics)]],
-        ]
-        for line in lines
-    ]
+    rows: list[list[Child]] = []
+    for line in lines:
+        left_out = [line.reason] if isinstance(line.reason, str) else caveats(line.text, metrics)
+        measured = _meaning(line.text), [remark(f"{text}.") for text in left_out]
+        rows.append([line.text, word(line.holds), h("span", value_words(line), cls="still"), measured])
     return table(["expectation", "result", "value", "what is measured"], rows, stack=True)
-
-
-def _remarks(line: Expected, metrics: Mapping[str, float]) -> list[str]:
-    return [line.reason] if isinstance(line.reason, str) else list(caveats(line.text, metrics))
 
 
 def _meaning(text: str) -> str:
@@ -174,16 +155,9 @@ def _checker_lines() -> dict[str, str]:
 
 def command_list(commands: dict[str, str]) -> Markup:
     """Shell commands, each with a button that copies it."""
-    shown = [
-        (
-            h("div", label, cls="command-label"),
-            h(
-                "div",
-                h("code", command, tabindex="0"),
-                h("button", "Copy", type="button", data_copy=command, aria_label=f"Copy: {command}"),
-                cls="command",
-            ),
-        )
-        for label, command in commands.items()
-    ]
+    shown = []
+    for label, command in commands.items():
+        copy = h("button", "Copy", type="button", data_copy=command, aria_label=f"Copy: {command}")
+        shown.append(h("div", label, cls="command-label"))
+        shown.append(h("div", h("code", command, tabindex="0"), copy, cls="command"))
     return h("div", shown, cls="commands")

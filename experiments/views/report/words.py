@@ -1,10 +1,11 @@
-"""Verdicts, start times and tables as parts of a page."""
+"""Verdicts, sentences, start times and tables as parts of a page."""
 
 import time
 from collections.abc import Sequence
 from typing import Literal
 
 from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.views.report.elements import scrollable
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 
 State = Literal["ok", "bad", "unsure"]
@@ -23,6 +24,11 @@ def word(value: bool | str | None, *, yes: str = "passed", no: str = "failed", u
     return h("span", h("span", SIGNS[state], aria_hidden="true"), " ", text, cls=f"word {state}")
 
 
+def as_sentence(text: str) -> str:
+    """A line of the terminal, with a capital and a full stop."""
+    return f"{text[0].upper()}{text[1:]}."
+
+
 def when(stored: StoredRun) -> str:
     """A run's start time, in UTC."""
     return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(stored.origin.created_ns // 1_000_000_000))
@@ -38,20 +44,15 @@ def table(
         stack: on a phone a row becomes a paragraph, for columns of sentences.
     """
     cls = ["figure" if figures is not None and index >= figures else None for index in range(len(head))]
+    headings = [h("th", text, scope="col", cls=column_class) for text, column_class in zip(head, cls, strict=True)]
     element = h(
         "table",
         h("caption", h("span", caption)) if caption else None,
-        h(
-            "thead",
-            h(
-                "tr",
-                [h("th", text, scope="col", cls=column_class) for text, column_class in zip(head, cls, strict=True)],
-            ),
-        ),
+        h("thead", h("tr", headings)),
         h("tbody", [_row(row, cls, head if stack else [None] * len(head)) for row in rows]),
         cls="stack" if stack else None,
     )
-    return h("div", element, cls="scroll", tabindex="0", role="region", aria_label=caption or f"Table: {head[0]}")
+    return scrollable(caption or f"Table: {head[0]}", element)
 
 
 def _row(cells: list[Child], cls: list[str | None], names: Sequence[str | None]) -> Markup:

@@ -9,7 +9,7 @@ from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store import find_group
 from splitbrain.experiments.views.report.bundle import by_interest
-from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
+from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
 
 PASSED = Verdict(valid=True, checked=1)
 FAILED = Verdict(valid=False, checked=1, reason="order7 was charged twice")
@@ -29,11 +29,13 @@ def text_of(markup):
 
 
 def first_screen(sides, **options):
-    return text_of(sides_page(sides, {}, Drawn(), **options).head)
+    return text_of(sides_page(sides, Drawn(), PageOptions({}, **options)).head)
 
 
 def periods_of(sides):
-    (section,) = (section for section in sides_page(sides, {}, Drawn()).sections if section.title == "Periods")
+    (section,) = (
+        section for section in sides_page(sides, Drawn(), PageOptions({})).sections if section.title == "Periods"
+    )
     return text_of(section.body)
 
 

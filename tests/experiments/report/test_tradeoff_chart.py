@@ -12,7 +12,7 @@ from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.overview.tradeoff import Point, points_of
 from splitbrain.experiments.views.report import breaks
-from splitbrain.experiments.views.report.comparison_page import Drawn, sides_page
+from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
 from splitbrain.experiments.views.report.tradeoff_chart import LINE_PX, TITLE, tradeoff_chart
 
 QUORUM = """
@@ -41,7 +41,7 @@ def test_a_sweep_over_quorums_shows_latency_against_staleness(swept):
     assert fast["latency_mean_ms"] < fresh["latency_mean_ms"]
     assert document["notes"] == []
     assert re.search(r"mean latency +stale reads\nw=1 .*█\nw=3 .* 0 ?%\n", text)
-    assert TITLE in sides_page(by_point(runs), {}, Drawn()).html()
+    assert TITLE in sides_page(by_point(runs), Drawn(), PageOptions({})).html()
 
 
 def test_marks_of_a_failed_check_go_on_as_long_as_reads_are_stale(swept):

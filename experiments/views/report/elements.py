@@ -1,0 +1,33 @@
+"""The small parts that all pages are made of. The style sheet knows their classes."""
+
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
+
+
+def titled(title: str, *body: Child, **attributes: str) -> Markup:
+    """A part of a page under its heading."""
+    return h("div", h("h2", title), body, **attributes)
+
+
+def folded(summary: Child, *body: Child, **attributes: str | bool) -> Markup:
+    """A part that shows only its summary until the reader opens it."""
+    return h("details", h("summary", summary), body, **attributes)
+
+
+def scrollable(label: str, *body: Child, cls: str = "scroll") -> Markup:
+    """A frame for what may be wider than the screen. Keys scroll it too, and screen readers say its label."""
+    return h("div", body, cls=cls, tabindex="0", role="region", aria_label=label)
+
+
+def note(text: Child) -> Markup | None:
+    """A paragraph in small print; None without a text."""
+    return h("p", text, cls="note") if text else None
+
+
+def caveat(text: str) -> Markup:
+    """A note on what limits the meaning of the results."""
+    return h("p", with_code(text), cls="note caveat")
+
+
+def remark(text: Child) -> Markup | None:
+    """A second line in a cell of a table; None without a text."""
+    return h("span", text, cls="more") if text else None
