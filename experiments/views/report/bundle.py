@@ -17,11 +17,11 @@ from splitbrain.experiments.views.report import overlay
 from splitbrain.experiments.views.report.commands import run_commands
 from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
 from splitbrain.experiments.views.report.first_screen import example_of
+from splitbrain.experiments.views.report.harm_strips import users_of
 from splitbrain.experiments.views.report.markup import Markup
 from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.report.scene import scene_of, scene_with, with_picture
-from splitbrain.experiments.views.report.served import users_of
 from splitbrain.experiments.views.report.survival_page import survival_page
 from splitbrain.experiments.views.report.tally import check_tallies, has_failed_check
 

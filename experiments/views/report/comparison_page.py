@@ -192,7 +192,8 @@ def answer_of(
     requested = changes.requested(comparison) if comparison.requested else None
     settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
     if is_of_group:
-        verdict = harms_view.verdict(answer.verdict_sentences(comparison))
+        sentences = [h("p", line) for line in answer.verdict_sentences(comparison)]
+        verdict = h("div", sentences, id="verdict") if sentences else None
         return _banner(results, outcome, problems), verdict, settings, changes.warnings(comparison), requested
     return changes.verdict(comparison), settings, problems, requested
 

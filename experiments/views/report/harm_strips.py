@@ -1,9 +1,10 @@
-"""A run's strips: one for each set of users who fared alike."""
+"""A run's table of users, and its strips: one for each set of users who fared alike."""
 
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
@@ -12,6 +13,8 @@ from splitbrain.experiments.results.impact.run_impact import impact_of
 from splitbrain.experiments.results.impact.runs import with_harms
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.source import Source, once_per_source
+from splitbrain.experiments.results.store.users import load_table
 from splitbrain.experiments.views.overview.served import users_title
 
 
@@ -28,6 +31,18 @@ class Strips(NamedTuple):
             return {}
         series = series_in(self.evidence, self.impact, steps, Span(begin_ns, begin_ns + steps * step_ns))
         return {title: shares_of(series, self.impact, groups) for title, groups in self.users.items()}
+
+
+@once_per_source
+def users_of(source: Source) -> Table:
+    """The table of a run's users."""
+    return load_table(source.stored)
+
+
+@once_per_source
+def strips_in(source: Source) -> Strips:
+    """The strips of a run's users."""
+    return strips_of(source.stored, (pool.groups for pool in users_of(source).pools))
 
 
 def strips_of(run: StoredRun, pools: Iterable[Collection[tuple[str, str, str]]]) -> Strips:

@@ -1,12 +1,14 @@
-"""The table of periods or scenarios on a page, and its verdict. The phrases are those of the terminal."""
+"""The table of periods or scenarios on a page. The phrases are those of the terminal."""
 
 from collections.abc import Callable, Sequence
 
+from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.words import range_text
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.views.designs.sides import ShownTable
 from splitbrain.experiments.views.overview.heads import first_leaders
+from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.report import words
 from splitbrain.experiments.views.report.cell_charts import CellCharts
 from splitbrain.experiments.views.report.elements import note, scrollable
@@ -27,7 +29,7 @@ def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda
     notes, charts, rows = Footnotes(), CellCharts(table), table.all_rows
 
     def drawn(row: HarmRow, cell: HarmCell) -> Markup:
-        content, anchor = (charts.chart(row, cell), phrases_of(cell, notes)), anchor_of(cell)
+        content, anchor = (charts.chart(row, cell), _phrases(cell, notes)), anchor_of(cell)
         inner = h("button", content, type="button", value=anchor) if anchor else h("div", content)
         return h("td", inner, cls=_colour_of(cell))
 
@@ -54,7 +56,19 @@ def numbers(tables: Sequence[ShownTable]) -> list[Markup]:
     return elements
 
 
-def phrases_of(cell: HarmCell, notes: Footnotes) -> Markup:
+def harm_list(run: Run, calm: Sequence[Run]) -> Markup | None:
+    """A row for each period, and one for the checks and losses; None without any. `calm` may have its calm run."""
+    rows: list[list[Child]] = []
+    for row in shown_periods({"": [run]}, calm=calm).all_rows:
+        rows.append([row.title, list(map(_phrase, row.cells[0].statements))])
+    return h("div", words.table(["when", "what users got"], rows), cls="harm-list") if rows else None
+
+
+def _phrase(statement: Statement) -> Child:
+    return h("span", statement.text, cls=statement.aspect), " ", h("small", statement.note) if statement.note else None
+
+
+def _phrases(cell: HarmCell, notes: Footnotes) -> Markup:
     phrases: list[Child] = []
     for statement in cell.statements:
         phrases += h("span", notes.marked(statement), cls=statement.aspect, title=statement.note or None), " "
@@ -75,8 +89,3 @@ def _colour_of(cell: HarmCell) -> str | None:
     if any(statement.aspect == "undone" for statement in cell.statements):
         return None
     return "unharmed" if NO_HARM in cell.statements else None
-
-
-def verdict(lines: Sequence[str]) -> Markup | None:
-    """The lines on what is better and what is worse."""
-    return h("div", [h("p", line) for line in lines], id="verdict") if lines else None

@@ -17,8 +17,8 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.source import Source
 from splitbrain.experiments.views.report import breaks, charts, meter_lines, series
 from splitbrain.experiments.views.report.elements import titled
+from splitbrain.experiments.views.report.harm_strips import users_of
 from splitbrain.experiments.views.report.markup import Markup, h
-from splitbrain.experiments.views.report.served import users_of
 from splitbrain.experiments.views.report.tally import has_failed_check
 from splitbrain.experiments.views.report.waits import waits_of
 

@@ -38,10 +38,10 @@ from splitbrain.experiments.views.report import (
 from splitbrain.experiments.views.report import charts as figures
 from splitbrain.experiments.views.report.elements import caveat, folded, note, titled
 from splitbrain.experiments.views.report.group_outcome import GroupOutcome, group_outcome
+from splitbrain.experiments.views.report.harm_strips import strips_in, users_of
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import Page, Section, collapsed, details_section, optional_section
 from splitbrain.experiments.views.report.scene import scene, scene_of
-from splitbrain.experiments.views.report.served import strips_in, users_of
 from splitbrain.experiments.views.report.users_view import users_alone
 from splitbrain.experiments.views.report.words import table, when
 

@@ -25,10 +25,9 @@ from splitbrain.experiments.views.report.chronicle import chronicle, seconds_tex
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture, sites_of
 from splitbrain.experiments.views.report.fault_marks import marks
 from splitbrain.experiments.views.report.harm_areas import areas_of
-from splitbrain.experiments.views.report.harm_strips import Strips
+from splitbrain.experiments.views.report.harm_strips import Strips, strips_in, users_of
 from splitbrain.experiments.views.report.lanes import absences
 from splitbrain.experiments.views.report.markup import Markup, h
-from splitbrain.experiments.views.report.served import strips_in, users_of
 
 FEWEST_BINS, BINS = 40, 120  # of a strip, before their length is rounded up
 DUE_PER_BIN = 8  # with fewer operations, chance would leave many bins empty

@@ -1,19 +1,18 @@
 """The services on a run's page: a picture of the calls between them, and a table of requests and answers."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
+from splitbrain.actors.load import BUSY
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.services import caller
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.text.amounts import PRECISE, number_text
+from splitbrain.experiments.text.amounts import PRECISE, number_text, share_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.services import BY_CALLER, BY_SERVICE, by_service
-from splitbrain.experiments.views.report.call_graph import Box, picture
-from splitbrain.experiments.views.report.call_steps import steps
+from splitbrain.experiments.views.report.call_graph import Arrow, Box, picture
 from splitbrain.experiments.views.report.elements import folded, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h
-from splitbrain.experiments.views.report.saturation import saturated
 from splitbrain.experiments.views.report.words import table
 
 
@@ -45,12 +44,12 @@ def call_edges(plan: Plan, metrics: Mapping[str, float]) -> list[CallEdge]:
 def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     """The picture of calls, and a table by service."""
     edges = call_edges(plan, metrics)
-    boxes = [Box(f"clients {load.called}", load.called, counted(load.settings.get("clients", 1), "client"))
-             for load in plan.workloads]  # fmt: skip
+    boxes = []
+    for load in plan.workloads:
+        boxes.append(Box(f"clients {load.called}", load.called, counted(load.settings.get("clients", 1), "client")))
     saturation = saturated([part.name for part in plan.parts], metrics)
-    boxes += [
-        Box(part.name, part.name, counted(part.servers, "server"), saturation.get(part.name, "")) for part in plan.parts
-    ]
+    for part in plan.parts:
+        boxes.append(Box(part.name, part.name, counted(part.servers, "server"), saturation.get(part.name, "")))
     arrows = [(edge.box, edge.service, _arrow_label(edge, metrics)) for edge in edges]
     labels, columns = by_service(plan, metrics, BY_SERVICE)
     services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
@@ -66,6 +65,38 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     )
 
 
+def saturated(services: Iterable[str], metrics: Mapping[str, float]) -> dict[str, str]:
+    """Service -> why it counts as saturated: its processor was busy, or requests waited longer than they ran.
+
+    It is said in words, so that a picture does not depend on colour.
+    """
+    reasons = {}
+    for service in services:
+        label = f"[service={service}]"
+        busy = metrics.get(f"utilisation_max{label}", 0)
+        waited, worked = (metrics.get(f"{name}{label}", 0) for name in ("queue_p99_ms", "work_p99_ms"))
+        if busy >= BUSY:
+            reasons[service] = f"saturated: {share_text(busy)} busy"
+        elif waited > worked:
+            reasons[service] = f"saturated: a wait of {precise_value('queue_p99_ms', waited)}"
+    return reasons
+
+
+def steps(boxes: Sequence[Box], arrows: Sequence[Arrow], saturated: Mapping[str, str]) -> Markup:
+    """The call graph as a list, for narrow screens. Saturated services get a thick border and a note."""
+    return h("ol", [_step(box, arrows, saturated.get(box.key)) for box in boxes], cls="call-steps")
+
+
+def _step(box: Box, arrows: Sequence[Arrow], mark: str | None) -> Markup:
+    calls = [
+        h("li", f"→ {target}: {', '.join(filter(None, words))}")
+        for source, target, words in arrows
+        if source == box.key
+    ]
+    about = mark or box.about
+    return h("li", h("strong", box.name), f" {about}", h("ul", calls) if calls else None, cls=mark and "saturated")
+
+
 def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str) -> list[Child]:
     return [precise_value(metric, metrics.get(metric + label)) for metric in columns.values()]
 
@@ -76,14 +107,7 @@ def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str
     def of(metric: str) -> float | None:
         return metrics.get(metric + edge.label)
 
-    p99, most, unanswered = of("latency_p99_ms"), of("latency_max_ms"), of("unanswered")
-    slowest = (
-        f"p99 {precise_value('latency_p99_ms', p99)}"
-        if p99 is not None
-        else f"max {precise_value('latency_max_ms', most)}"
-    )
-    return (
-        precise_value("throughput_ops_s", of("throughput_ops_s")),
-        slowest,
-        f"{number_text(unanswered, PRECISE)} unanswered" if unanswered else "",
-    )
+    name, metric = ("max", "latency_max_ms") if of("latency_p99_ms") is None else ("p99", "latency_p99_ms")
+    throughput, unanswered = precise_value("throughput_ops_s", of("throughput_ops_s")), of("unanswered")
+    errors = f"{number_text(unanswered, PRECISE)} unanswered" if unanswered else ""
+    return throughput, f"{name} {precise_value(metric, of(metric))}", errors

@@ -18,8 +18,8 @@ from splitbrain.experiments.results.survival.table import Scenario, Survival
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.report import first_screen, side_sections, verdicts
 from splitbrain.experiments.views.report.elements import caveat, note, titled
-from splitbrain.experiments.views.report.harm_list import harm_list
 from splitbrain.experiments.views.report.harm_strips import strips_of
+from splitbrain.experiments.views.report.harms_view import harm_list
 from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.scene import scene, with_strips
 from splitbrain.experiments.views.tables.table import CALM, HarmCell

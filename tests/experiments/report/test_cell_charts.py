@@ -17,8 +17,8 @@ from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.views.report import harms_view
 from splitbrain.experiments.views.report.harm_areas import LEAST_HEIGHT
+from splitbrain.experiments.views.report.harm_strips import strips_in
 from splitbrain.experiments.views.report.scene import scene_of
-from splitbrain.experiments.views.report.served import strips_in
 from splitbrain.experiments.views.scenarios.table import harm_table
 
 BEGIN_MS, END_MS = 2_000, 8_000

@@ -8,7 +8,7 @@ from support.stores.made_periods import Fault, cut, failed, made, scenarios_of
 
 from splitbrain.experiments.results.store import find_group
 from splitbrain.experiments.views.report import harms_view
-from splitbrain.experiments.views.report.harm_list import harm_list
+from splitbrain.experiments.views.report.harms_view import harm_list
 
 PLACES = """
 name: places
