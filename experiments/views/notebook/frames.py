@@ -38,7 +38,5 @@ def summary_rows(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
         identity = {"run": run.origin.run, "variant": run.plan.variant, "seed": run.plan.seed}
         identity |= {"fabric": run.plan.fabric, "ok": run.summary.ok if run.summary else None}
         values = run.plan.params | (run.summary.metrics if run.summary else {})
-        rows.append(
-            identity | values | identity
-        )  # `identity` twice: its columns come first, and beat a parameter `seed`
+        rows.append(identity | values | identity)  # twice: its columns come first, and beat a parameter `seed`
     return rows

@@ -5,11 +5,11 @@ Shaded bands are faults.
 """
 
 import warnings
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.actors.history import Operation
 from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.recording.answers import answered_in
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.text.file_endings import ending_warning
 from splitbrain.experiments.text.node_ranges import short_lists
-from splitbrain.experiments.views.report.axes import Axis, linear_ticks, round_step
+from splitbrain.experiments.views.report.axes import Axis, linear_ticks, round_step, round_width_ns
 from splitbrain.experiments.views.report.lanes import lanes
 from splitbrain.experiments.views.report.markup import Markup, h
 
@@ -85,20 +85,18 @@ def throughput(run: Recording) -> Plot:
     """Operations per second over time, stacked by outcome."""
     width_ns = _bin_ns(run)
     names = ("ok", "fail", "info")
-    counts = {name: [0] * (run.end_ns // width_ns + 1) for name in names}
+    bins: list[Counter[str]] = [Counter() for _ in range(run.end_ns // width_ns + 1)]
     for operation in run.history:
-        counts[operation.outcome][_end_of(operation, run) // width_ns] += 1
-    totals = [sum(counts[name][index] for name in names) for index in range(len(counts["ok"]))]
-    frame = Frame(run.end_ns, linear_ticks(0, max(totals) * SECOND / width_ns)[-1])
+        ended_ns = run.end_ns if operation.ended_ns is None else min(operation.ended_ns, run.end_ns)
+        bins[ended_ns // width_ns][operation.outcome] += 1
+    frame = Frame(run.end_ns, linear_ticks(0, max(counts.total() for counts in bins) * SECOND / width_ns)[-1])
     boxes = []
-    for index in range(len(totals)):
-        below = 0.0
+    for index, counts in enumerate(bins):
+        below, where = 0.0, (index * width_ns, min(run.end_ns, (index + 1) * width_ns))
         for name in names:
-            value = counts[name][index] * SECOND / width_ns
-            if value:
-                where = (index * width_ns, min(run.end_ns, (index + 1) * width_ns))
+            if value := counts[name] * SECOND / width_ns:
                 boxes.append(_box(frame, where, (below, below + value), COLOURS[name]))
-            below += value
+                below += value
     return _plot("Operations a second", frame, [*_bands(frame, run), *boxes], key=names)
 
 
@@ -157,16 +155,9 @@ def spread(
 PLOTS: dict[str, Callable[[Recording], Plot]] = {"latency": latency, "throughput": throughput, "roles": roles}
 
 
-def _end_of(operation: Operation, run: Recording) -> int:
-    return run.end_ns if operation.ended_ns is None else min(operation.ended_ns, run.end_ns)
-
-
 def _bin_ns(run: Recording) -> int:
-    """The smallest round bin width that divides the run into at most BINS bins."""
-    width_ns = 1_000_000
-    while run.end_ns > width_ns * BINS:
-        width_ns = width_ns * 5 // 2 if str(width_ns)[0] == "2" else width_ns * 2
-    return width_ns
+    """The smallest round bin width, of a millisecond or more, that divides the run into at most BINS bins."""
+    return max(1_000_000, round_width_ns(run.end_ns, BINS))
 
 
 def _plot(title: str, frame: Frame, drawn: Sequence[Markup], *, key: Sequence[str], values: bool = True) -> Plot:

@@ -1,5 +1,7 @@
 """The axes of the charts that Python draws: where a value lies, which values get a tick, and a tick's grid line."""
 
+from collections.abc import Iterator, Sequence
+from itertools import count
 from math import ceil, floor, log10
 from typing import NamedTuple
 
@@ -37,9 +39,9 @@ class Axis(NamedTuple):
         return f"{self.position(value):.2f}%"
 
 
-def category_axis(count: int, *, start: float = 0, end: float = 100) -> Axis:
-    """An axis of `count` equal parts, which maps an index to the middle of its part."""
-    return Axis(-0.5, count - 0.5, start, end)
+def category_axis(parts: int, *, start: float = 0, end: float = 100) -> Axis:
+    """An axis of so many equal parts, which maps an index to the middle of its part."""
+    return Axis(-0.5, parts - 0.5, start, end)
 
 
 def is_wide(low: float, high: float) -> bool:
@@ -52,6 +54,12 @@ def round_step(span: float) -> float:
     least = span / MOST_STEPS
     power = 10.0 ** floor(log10(least))
     return next(digit * power for digit in (1, 2, 5, 10) if digit * power >= least * (1 - TOLERANCE))
+
+
+def round_width_ns(span_ns: int, most: int, digits: Sequence[int] = (1, 2, 5)) -> int:
+    """The smallest of `digits` times a power of ten that covers a span in `most` bins."""
+    widths_ns: Iterator[int] = (digit * 10**power for power in count() for digit in digits)
+    return next(width_ns for width_ns in widths_ns if width_ns * most >= span_ns)
 
 
 def linear_ticks(low: float, high: float) -> list[float]:

@@ -44,7 +44,7 @@ class CellCharts:
 
     def legend(self) -> Markup | None:
         """That of the charts drawn so far."""
-        keys = *harm_keys(self._layers), *[Key("line", "--ink", "fault")] * self._has_faults
+        keys = harm_keys(self._layers) + ((Key("line", "--ink", "fault"),) if self._has_faults else ())
         whole = "the usual throughput" if "throughput" in self._layers else "requests"
         of_seed = ", in one typical seed" if self._table.has_several_seeds else ""
         return h("p", f"Share of {whole} over time{of_seed}", map(key_entry, keys), cls="harm-legend") if keys else None

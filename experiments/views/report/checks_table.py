@@ -23,13 +23,10 @@ def checks_table(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup | 
     runs = [run for column in columns for run in column.runs]
     tallies = [check_tallies(column.runs) | expectation_tallies(column.runs) for column in columns]
     checks = check_tallies(runs)
-    rows: list[list[Child]] = [
-        [
-            name if name in checks else [h("code", name), remark("expectation")],
-            *(_cell(of_column.get(name), pages) for of_column in tallies),
-        ]
-        for name in checks | expectation_tallies(runs)
-    ]
+    rows: list[list[Child]] = []
+    for name in checks | expectation_tallies(runs):
+        title = name if name in checks else [h("code", name), remark("expectation")]
+        rows.append([title, *(_cell(of_column.get(name), pages) for of_column in tallies)])
     if not rows:
         return None
     about = "In how many runs each check failed, whether or not the file expects that. A square is a run."

@@ -144,6 +144,5 @@ def _bounded(lines: Iterator[Line], faults: Sequence[Line], end_ns: int) -> Iter
 
 def _server_text(node: NodeId, topology: Topology) -> str:
     """A server's name, with its region if there are several."""
-    return (
-        f"{topology.name(node)} ({topology.regions[node]})" if len(set(topology.regions)) > 1 else topology.name(node)
-    )
+    name = topology.name(node)
+    return f"{name} ({topology.regions[node]})" if len(set(topology.regions)) > 1 else name

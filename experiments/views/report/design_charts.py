@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.compare.designs.values import DesignColumn, SeedValue, metric_text
+from splitbrain.experiments.compare.designs.values import DesignColumn, metric_text
 from splitbrain.experiments.compare.sides.settings import Setting
 from splitbrain.experiments.compare.sides.setups import setups_of
 from splitbrain.experiments.results.store import StoredRun
@@ -161,13 +161,8 @@ def _dots(table: DesignTable, column: DesignColumn, index: int, place: str, page
     dots = []
     for seed_value in column.values[index].seed_values:
         summary = seed_value.summary
-        title = f"{row.title}, seed {seeds[summary.run]}: {_text(column, seed_value)}"
-        dots.append(
-            Dot(place, seed_value.number, title, pages.get(summary.run, ""), not summary.ok, seed_value.is_bound)
-        )
+        text = metric_text(column.metric, seed_value.number)
+        title = f"{row.title}, seed {seeds[summary.run]}: {'at least ' if seed_value.is_bound else ''}{text}"
+        page = pages.get(summary.run, "")
+        dots.append(Dot(place, seed_value.number, title, page, not summary.ok, seed_value.is_bound))
     return dots
-
-
-def _text(column: DesignColumn, seed_value: SeedValue) -> str:
-    text = metric_text(column.metric, seed_value.number)
-    return f"at least {text}" if seed_value.is_bound else text

@@ -70,15 +70,11 @@ def laid_out(intervals: Sequence[Interval]) -> tuple[list[Bar], dict[int, float]
     """
     last_ns = max(time for interval in intervals for time in (interval.from_ns, interval.to_ns or interval.from_ns))
     begun = {(interval.owner, interval.from_ns) for interval in intervals}
-    ends = [
-        (last_ns + 1, 1)
-        if interval.to_ns is None
-        else (
-            interval.to_ns,
-            0 if interval.from_ns < interval.to_ns and (interval.owner, interval.to_ns) in begun else 1,
-        )
-        for interval in intervals
-    ]
+    ends = []
+    for interval in intervals:
+        to_ns = last_ns + 1 if interval.to_ns is None else interval.to_ns
+        is_followed = interval.from_ns < to_ns and (interval.owner, to_ns) in begun
+        ends.append((to_ns, 0 if is_followed else 1))
     moments = sorted({*((interval.from_ns, 0) for interval in intervals), *ends})
     x_of: dict[tuple[int, int], float] = {}
     at = 0.0

@@ -1,6 +1,6 @@
 """The role of each server over time, and when it was down or paused: one lane for each server."""
 
-from collections import Counter
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from splitbrain.actors.election import RoleChanged
@@ -29,33 +29,24 @@ def lanes(run: Recording) -> dict[str, Any]:
         which `what` is leader, candidate, follower, up or down; "left_out": how many servers have none.
     """
     events_by_node = _events_by_node(run)
-    busiest = [
-        node
-        for node, _ in Counter({node: len(observed) for node, observed in events_by_node.items()}).most_common(LANES)
-    ]
+    busiest = sorted(events_by_node, key=lambda node: len(events_by_node[node]), reverse=True)[:LANES]
     if len(events_by_node) > FEW:
         changed = sum(len(events_by_node[node]) > 1 for node in busiest)  # the first start is not a change
         busiest = busiest[: changed + SAMPLES]
-    return {
-        "lanes": [
-            {
-                "name": run.topology.name(node),
-                "region": run.topology.regions[node],
-                **_lane(events_by_node[node], run.end_ns),
-            }
-            for node in sorted(busiest)
-        ],
-        "left_out": len(events_by_node) - len(busiest),
-    }
+    drawn = []
+    for node in sorted(busiest):
+        events, place = events_by_node[node], {"name": run.topology.name(node), "region": run.topology.regions[node]}
+        drawn.append({**place, "spans": _spans(events, run.end_ns), "pauses": _pauses(events, run.end_ns)})
+    return {"lanes": drawn, "left_out": len(events_by_node) - len(busiest)}
 
 
 def absences(run: Recording) -> list[Absence]:
     """Each interval in which a server was down or paused."""
     found = []
     for node, events in _events_by_node(run).items():
-        lane = _lane(events, run.end_ns)
-        found += [Absence(node, "down", start, end) for start, end, state, _ in lane["spans"] if state == "down"]
-        found += [Absence(node, "paused", start, end) for start, end in lane["pauses"]]
+        spans, pauses = _spans(events, run.end_ns), _pauses(events, run.end_ns)
+        found += [Absence(node, "down", start, end) for start, end, state, _ in spans if state == "down"]
+        found += [Absence(node, "paused", start, end) for start, end in pauses]
     return found
 
 
@@ -69,39 +60,34 @@ def _events_by_node(run: Recording) -> dict[NodeId, list[Observed]]:
     return events_by_node
 
 
-def _lane(events: list[Observed], end_ns: int) -> dict[str, Any]:
-    """Turn one node's events into spans of roles and states, and pauses."""
-    spans: list[list[Any]] = []
-    pauses: list[list[int]] = []
-    current: tuple[int, str, int | None] | None = None
-    paused_ns: int | None = None
+def _spans(events: list[Observed], end_ns: int) -> list[list[Any]]:
+    """[from, to, role or state, term] for each time in which these stayed the same on one node."""
+    starts_ns: list[int] = []
+    states: list[tuple[str, int | None]] = []
     for observed in events:
-        event, time_ns = observed.event, observed.time_ns
-        if isinstance(event, NodePaused):
-            paused_ns = time_ns if paused_ns is None else paused_ns
-        elif paused_ns is not None and isinstance(event, NodeResumed | NodeStopped):
-            pauses.append([paused_ns, time_ns])
-            paused_ns = None
-        following = _state_after(event, current)
-        if following is not None:
-            if current is not None and time_ns > current[0]:
-                spans.append([current[0], time_ns, current[1], current[2]])
-            current = (time_ns, *following)
-    if current is not None and end_ns > current[0]:
-        spans.append([current[0], end_ns, current[1], current[2]])
-    if paused_ns is not None:
-        pauses.append([paused_ns, end_ns])
-    return {"spans": spans, "pauses": pauses}
+        if (state := _state_after(observed.event)) and (not states or state != states[-1]):
+            starts_ns.append(observed.time_ns)
+            states.append(state)
+    spans = zip(pairwise([*starts_ns, end_ns]), states, strict=True)
+    return [[start, end, *state] for (start, end), state in spans if end > start]
 
 
-def _state_after(event: Any, current: tuple[int, str, int | None] | None) -> tuple[str, int | None] | None:
-    """The role or state of a node after an event, with its term; None if the event changed neither."""
+def _state_after(event: Any) -> tuple[str, int | None] | None:
+    """The role or state of a node after an event, with its term; None if the event sets neither."""
     if isinstance(event, RoleChanged):
-        after: tuple[str, int | None] = (event.role, event.term)
-    elif isinstance(event, NodeStopped | DiskFailed):
-        after = ("down", None)
-    elif isinstance(event, NodeStarted):
-        after = ("up", None)
-    else:
-        return None
-    return None if current is not None and current[1:] == after else after
+        return event.role, event.term
+    if isinstance(event, NodeStopped | DiskFailed):
+        return "down", None
+    return ("up", None) if isinstance(event, NodeStarted) else None
+
+
+def _pauses(events: list[Observed], end_ns: int) -> list[list[int]]:
+    """[from, to] for each pause of one node."""
+    pauses, paused_ns = [], None
+    for observed in events:
+        if paused_ns is None and isinstance(observed.event, NodePaused):
+            paused_ns = observed.time_ns
+        elif paused_ns is not None and isinstance(observed.event, NodeResumed | NodeStopped):
+            pauses.append([paused_ns, observed.time_ns])
+            paused_ns = None
+    return pauses if paused_ns is None else [*pauses, [paused_ns, end_ns]]

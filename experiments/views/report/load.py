@@ -5,7 +5,7 @@ from typing import Any
 import numpy as np
 
 from splitbrain.experiments.results.store.source import Source
-from splitbrain.experiments.views.report.series import COARSE, bins_for
+from splitbrain.experiments.views.report.series import COARSE, Bins, bins_for
 
 MOST = 3  # only this many of the longest queues are drawn
 
@@ -20,18 +20,17 @@ def load(source: Source) -> dict[str, Any]:
     retried = source.columns("SELECT time_ns FROM events WHERE kind = 'Retried'")["time_ns"]
     counted = np.bincount(bins.of(retried), minlength=bins.bins) * 1e9 / bins.width_ns
     retries = {"retries": counted.round(2).tolist()} if len(retried) else {}
-    return {"width": bins.width_ns, "count": bins.bins, "retries": retries, "queues": _queues(source, bins.width_ns)}
+    return {"width": bins.width_ns, "count": bins.bins, "retries": retries, "queues": _queues(source, bins)}
 
 
-def _queues(source: Source, width_ns: int) -> dict[str, list[int | None]]:
+def _queues(source: Source, bins: Bins) -> dict[str, list[int | None]]:
     query = """SELECT node, time_ns // ? AS bin, max((fields->>'waiting')::BIGINT) FROM events
                WHERE kind = 'Worked' AND (fields->>'waiting') IS NOT NULL GROUP BY ALL"""
     topology = source.recording.topology
-    bins = -(-source.recording.end_ns // width_ns)
     queues: dict[str, list[int | None]] = {}
-    for node, index, waiting in source.connection.execute(query, [width_ns]).fetchall():
-        line = queues.setdefault(topology.service_of(node), [None] * bins)
-        index = min(index, bins - 1)
+    for node, index, waiting in source.connection.execute(query, [bins.width_ns]).fetchall():
+        line = queues.setdefault(topology.service_of(node), [None] * bins.bins)
+        index = min(index, bins.bins - 1)
         line[index] = max(line[index] or 0, waiting)
     longest = sorted(queues, key=lambda name: (-max(length or 0 for length in queues[name]), name))[:MOST]
     return {name: queues[name] for name in longest if any(queues[name])}

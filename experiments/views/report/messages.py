@@ -2,6 +2,7 @@
 
 import base64
 from collections.abc import Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -42,10 +43,7 @@ class JumpTarget(NamedTuple):
     def plain(self) -> dict[str, Any]:
         """The window as JSON data for the page's script."""
         named = {"title": self.title, "words": self.words, "anomaly": self.is_anomaly}
-        bars = [
-            [interval.node, interval.from_ns, interval.to_ns, interval.text, interval.mark]
-            for interval in self.intervals
-        ]
+        bars = [[bar.node, bar.from_ns, bar.to_ns, bar.text, bar.mark] for bar in self.intervals]
         return named | {"focus": self.focus_ns, "from": self.from_ns, "to": self.to_ns, "operations": bars}
 
 
@@ -68,14 +66,12 @@ def sent(source: Source) -> MessageColumns | None:
         return None
     names, kind, counts = np.unique(columns["kind"].astype(str), return_inverse=True, return_counts=True)
     order = np.argsort(-counts, kind="stable")
-    rank = np.empty_like(order)
-    rank[order] = np.arange(len(order))
     return MessageColumns(
         time_ns=columns["time_ns"],
         due_ns=columns["due_ns"],
         source=columns["node"].astype(np.int64),
         target=columns["target"].astype(np.int64),
-        kind=rank[kind],
+        kind=order.argsort()[kind],
         bytes=columns["bytes"],
         kinds=tuple(str(names[index]) for index in order),
     )
@@ -89,23 +85,15 @@ def stops(
     Args:
         told: the injections of faults, in order.
     """
-    targets = [
-        (f"{anomaly.check} {number}", anomaly.words, True, anomaly.focus_ns, anomaly.intervals)
-        for number, anomaly in enumerate(found, 1)
-    ]
-    faults = (row.fault for row in told[:FAULTS])
-    targets += [
-        (
-            f"{fault.step or fault.fault} at {at(fault.injected_ns)}",
-            shown_detail(fault),
-            False,
-            fault.injected_ns,
-            [],
-        )
-        for fault in faults
-    ]
-    trip_ns = _trip_ns(messages)
-    return [JumpTarget(*target, *_window(target[3], messages, end_ns, trip_ns=trip_ns)) for target in targets]
+    window = partial(_window, messages=messages, end_ns=end_ns, trip_ns=_trip_ns(messages))
+    targets = []
+    for number, anomaly in enumerate(found, 1):
+        title, at_ns = f"{anomaly.check} {number}", anomaly.focus_ns
+        targets.append(JumpTarget(title, anomaly.words, True, at_ns, anomaly.intervals, *window(at_ns)))
+    for fault in (row.fault for row in told[:FAULTS]):
+        title, at_ns = f"{fault.step or fault.fault} at {at(fault.injected_ns)}", fault.injected_ns
+        targets.append(JumpTarget(title, shown_detail(fault), False, at_ns, [], *window(at_ns)))
+    return targets
 
 
 def _trip_ns(messages: MessageColumns | None) -> int:

@@ -26,17 +26,12 @@ def models_map(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> Markup
     rows = rows_of(systems)
     if not rows:
         return None
-    cells: list[list[Child]] = [
-        [
-            f"{model}, each key" if model == LINEARIZABLE else model,
-            *(word(outcome, yes="kept", no="ruled out", unknown="open") for outcome in outcomes),
-        ]
-        for model, outcomes in rows
-    ]
-    boxes = [
-        Box(model, SHORT.get(model, model), "  ".join(SIGNS[outcome] for outcome in outcomes))
-        for model, outcomes in rows
-    ]
+    cells: list[list[Child]] = []
+    boxes = []
+    for model, outcomes in rows:
+        words = (word(outcome, yes="kept", no="ruled out", unknown="open") for outcome in outcomes)
+        cells.append([f"{model}, each key" if model == LINEARIZABLE else model, *words])
+        boxes.append(Box(model, SHORT.get(model, model), "  ".join(SIGNS[outcome] for outcome in outcomes)))
     arrows = [(source, target, ("", "", "")) for source, target in implications()]
     about = f"In each box, from left to right: {', '.join(systems)}. An arrow leads to what a model implies."
     return titled(

@@ -127,9 +127,8 @@ def _variant(point: Runs, timelines: Mapping[str, Timeline], pages: Mapping[str,
 
 def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Markup:
     """The frames of the charts."""
-    about = (
-        f"An operation counts at the time when it was meant to start, in bins of {precise_time(bin_width_ns(runs))}. "
-    )
+    width = precise_time(bin_width_ns(runs))
+    about = f"An operation counts at the time when it was meant to start, in bins of {width}. "
     about += "A shaded band is a fault that all shown runs have at that time; hatching is the warm-up."
     if short := sum(not one["lines"]["answered"] for one in timelines.values()):
         about += f" Runs that are shorter than one bin have no line: {short} of {len(timelines)}."

@@ -191,9 +191,7 @@ def _violations(gathered: PageData) -> Markup:
         "which a node led. Operations that overlap may have happened in either order. Outlined in red is what can't be "
         "explained, in blue what it contradicts. Drawn by order, not to scale."
     )
-    cases = [
-        _case(number, contradiction, bool(gathered.recorded)) for number, contradiction in enumerate(gathered.wrong)
-    ]
+    cases = [_case(number, wrong, bool(gathered.recorded)) for number, wrong in enumerate(gathered.wrong)]
     rest = folded(f"{len(cases) - OPEN} more of them", cases[OPEN:]) if len(cases) > OPEN else None
     more = f"At least {gathered.wrong_left_out:,} more are not drawn." if gathered.wrong_left_out else None
     return titled("What contradicts what", h("p", about, cls="lead"), cases[:OPEN], rest, note(more))

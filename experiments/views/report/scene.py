@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import count, groupby, pairwise
+from itertools import groupby, pairwise
 from math import ceil
 from operator import attrgetter
 from typing import Any
@@ -20,6 +20,7 @@ from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store.source import Source, once_per_source
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.axes import round_width_ns
 from splitbrain.experiments.views.report.charts import harm_keys, key_entry
 from splitbrain.experiments.views.report.chronicle import chronicle, seconds_text
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture, sites_of
@@ -99,13 +100,8 @@ def scene(variants: Mapping[str, Sequence[dict[str, Any]]]) -> tuple[Markup, dic
         if of_variant
     ]
     figure = h("figure", h("div", pictures, data_part="pictures"), h("figcaption", data_part="moment"))
-    frame = h(
-        "div",
-        h("div", h("div", _head(runs), h("div", data_part="strips")), figure, cls="stage"),
-        h("div", data_part="lines"),
-        cls="scene",
-    )
-    return frame, {"scene": data}
+    stage = h("div", h("div", _head(runs), h("div", data_part="strips")), figure, cls="stage")
+    return h("div", stage, h("div", data_part="lines"), cls="scene"), {"scene": data}
 
 
 def _head(runs: Sequence[dict[str, Any]]) -> Markup:
@@ -130,8 +126,7 @@ def _seconds(*times_ns: int) -> list[float]:
 
 def _bins(whole: Span, most: int) -> list[Span]:
     """Divide a span into bins of a round length; the last may be shorter."""
-    lengths_ns = (step * 10**power for power in count() for step in (10, 20, 25, 50))
-    length_ns = next(length for length in lengths_ns if length * most >= whole.end_ns - whole.begin_ns)
+    length_ns = round_width_ns(whole.end_ns - whole.begin_ns, most, (10, 20, 25, 50))
     return [Span(*ends) for ends in pairwise([*range(*whole, length_ns), whole.end_ns])]
 
 
@@ -148,7 +143,8 @@ def _leaders(run: Recording, whole: Span) -> dict[str, Any]:
             bars = [[start, end, _leader_text(int(node), topology)] for start, end, node, _ in spans]
         leads += spans
         title = "leaders" if is_grouped else "leader"
-        lanes += [[f"{service} {title}" if len(topology.services) > 1 else title, bars]] if own else []
+        if own:
+            lanes.append([f"{service} {title}" if len(topology.services) > 1 else title, bars])
     return {"leads": leads, "lanes": lanes}
 
 
@@ -160,7 +156,7 @@ def _sampled(
     present = [intervals.overlapping(sum(span) // 2, sum(span) // 2) for span in bins]
     counts = [Counter(belief.node for belief in leaders) for leaders in present]
     leads = [
-        [start, end, node, groups * is_grouped]
+        [start, end, node, groups if is_grouped else 0]
         for node in sorted({belief.node for belief in held})
         for start, end, groups in _merged(bins, [of_bin[node] for of_bin in counts])
     ]

@@ -8,6 +8,7 @@ import numpy as np
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.shares import Shares
 from splitbrain.experiments.results.store.source import Ints
+from splitbrain.experiments.views.report.axes import round_width_ns
 from splitbrain.experiments.views.report.harm_areas import areas_of, harmed_shares
 from splitbrain.experiments.views.report.harm_strips import Strips
 from splitbrain.experiments.views.report.waits import Waits, waits_of
@@ -37,12 +38,7 @@ class Bins(NamedTuple):
 
 def bins_for(end_ns: int, most: int) -> Bins:
     """At most `most` bins over the run, of a round width."""
-    width_ns = US
-    while width_ns * most < end_ns:
-        for step in STEPS:
-            if width_ns * step * most >= end_ns:
-                return Bins(width_ns * step, -(-end_ns // (width_ns * step)))
-        width_ns *= 10
+    width_ns = max(US, round_width_ns(end_ns, most, STEPS))
     return Bins(width_ns, max(1, -(-end_ns // width_ns)))
 
 

@@ -21,9 +21,10 @@ MOST_OPEN = 2  # tables, where the sides share several variants or matrix points
 
 def users_compared(comparison: Comparison) -> Markup | None:
     """A table for each part of a comparison."""
-    drawn = [
-        _drawn(part, sections) for part in comparison.parts if (sections := [one for one in part.users if one.is_main])
-    ]
+    drawn = []
+    for part in comparison.parts:
+        if main := [section for section in part.users if section.is_main]:
+            drawn.append(_drawn(part, main))
     if rest := drawn[MOST_OPEN:]:
         drawn[MOST_OPEN:] = [folded(counted(len(rest), "more table"), rest)]
     return h("div", drawn, id="users") if drawn else None
