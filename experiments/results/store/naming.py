@@ -1,7 +1,7 @@
 """Resolves names of runs and groups: a folder, an id, a unique prefix, a tag, `@last~1`, `@last-group`, `NAME~1`."""
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from difflib import get_close_matches
 from os.path import isfile
 from pathlib import Path
@@ -12,6 +12,7 @@ from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import StoredRun, open_run
 from splitbrain.experiments.results.store.index import LOCK, Entry, entries, entry_of, locked
+from splitbrain.experiments.text.plurals import counted
 
 SHOWN = 5  # most names listed in an error
 T = TypeVar("T")
@@ -32,7 +33,7 @@ def _folder(store: Path, name: str) -> Path:
         return path
     stored = entries(store)
     if name.startswith("@"):
-        return store / _last(store, stored, name).folder
+        return store / _last(store, stored, name)
     matches = _named(stored, name) or _earlier_group(store, stored, name)
     if len(matches) == 1:
         return store / matches[0].folder
@@ -46,7 +47,7 @@ def find_group(store: Path, name: str) -> list[StoredRun]:
 
     Raises: StoreError if the name matches nothing, or is ambiguous.
     """
-    return [_open(store, entry) for entry in group_entries(store, name)] or [find_run(store, name)]
+    return [open_run(store / entry.folder) for entry in group_entries(store, name)] or [find_run(store, name)]
 
 
 def find_entries(store: Path, name: str) -> dict[Path, Entry]:
@@ -76,7 +77,7 @@ def find_runs(store: Path, name: str) -> list[StoredRun]:
     groups = groups_by_experiment(stored).get(name)
     if not groups or _has_exact_match(stored, name):
         return find_group(store, name)
-    return [_open(store, entry) for entry in stored if entry.group == groups[-1]]
+    return [open_run(store / entry.folder) for entry in stored if entry.group == groups[-1]]
 
 
 def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:
@@ -130,8 +131,9 @@ def _earlier_group(store: Path, stored: Sequence[Entry], name: str) -> list[Entr
     experiment, steps = steps_back(name)
     if experiment == name or not (groups := groups_by_experiment(stored).get(experiment)):
         return []
-    group = _from_end(groups, steps, store=store, kind=f"{experiment} group", describe=str)
-    return [entry for entry in stored if entry.group == group]
+    if steps >= len(groups):
+        raise StoreError(f"{store} holds {counted(len(groups), 'group')} of {experiment}; the first is {groups[0]}")
+    return [entry for entry in stored if entry.group == groups[-1 - steps]]
 
 
 def _has_exact_match(stored: Sequence[Entry], name: str) -> bool:
@@ -150,9 +152,9 @@ def group_entries(store: Path, name: str) -> list[Entry]:
         return []
     stored = entries(store)
     groups = groups_in_order(stored)
-    back = re.fullmatch(r"@last-group(?:~(\d{1,9}))?", name)
-    if back:
-        group = _from_end(groups, int(back[1] or 0), store=store, kind="group", describe=str)
+    start, steps = steps_back(name)
+    if start == "@last-group":
+        group = _from_end(groups, steps, store=store, kind="group")
         return [entry for entry in stored if entry.group == group]
     tagged = [entry for entry in stored if name in entry.tags]
     if tagged and name not in groups:
@@ -174,38 +176,31 @@ def _named(stored: Sequence[Entry], name: str) -> list[Entry]:
     """The runs with this folder or id, or else with this tag, or else whose folder or id has this prefix."""
     exact = [entry for entry in stored if name in (entry.folder, _id(entry))]
     tagged = [entry for entry in stored if name in entry.tags]
-    return exact or tagged or [entry for entry in stored if name and _has_prefix(entry, name)]
+    begun = [entry for entry in stored if name and (entry.folder.startswith(name) or _id(entry).startswith(name))]
+    return exact or tagged or begun
 
 
-def _has_prefix(entry: Entry, name: str) -> bool:
-    return entry.folder.startswith(name) or _id(entry).startswith(name)
-
-
-def _open(store: Path, entry: Entry) -> StoredRun:
-    return open_run(store / entry.folder)
-
-
-def _last(store: Path, stored: Sequence[Entry], name: str) -> Entry:
-    """Resolve `@last`, `@last~N`, or `@last-group` if that group has a single run."""
+def _last(store: Path, stored: Sequence[Entry], name: str) -> str:
+    """The folder of `@last`, of `@last~N`, or of `@last-group` if that group has a single run."""
     if name.startswith("@last-group"):
         group = group_entries(store, name)
         if len(group) > 1:
             raise StoreError(f"{name} names a group of {len(group)} runs: {some(entry.folder for entry in group)}")
         if group:
-            return group[0]
-    back = re.fullmatch(r"@last(?:~(\d{1,9}))?", name)
-    if back is None:
+            return group[0].folder
+    start, steps = steps_back(name)
+    if start != "@last":
         raise StoreError(f"{name!r} names no run; write @last, @last~1, @last~2, ... or @last-group")
-    dated = [entry for entry in stored if entry.run]  # includes damaged runs, or `@last` would refer to another run
-    return _from_end(dated, int(back[1] or 0), store=store, kind="run", describe=lambda entry: entry.folder)
+    dated = [entry.folder for entry in stored if entry.run]  # with damaged runs, or `@last` would refer to another run
+    return _from_end(dated, steps, store=store, kind="run")
 
 
-def _from_end(items: Sequence[T], steps: int, *, store: Path, kind: str, describe: Callable[[T], str]) -> T:
+def _from_end(items: Sequence[T], steps: int, *, store: Path, kind: str) -> T:
     """The item `steps` before the last one."""
     if not items:
         raise StoreError(f"there is no {kind} in {looked_in(store)}; `splitbrain run FILE` makes one")
     if steps >= len(items):
-        raise StoreError(f"{store} holds {len(items)} {kind}(s); the first of them is {describe(items[0])}")
+        raise StoreError(f"{store} holds {counted(len(items), kind)}; the first is {items[0]}")
     return items[-1 - steps]
 
 

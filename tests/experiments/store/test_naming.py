@@ -58,7 +58,7 @@ def test_a_run_is_named_by_its_folder_or_its_plan(store):
         ("bbbb0004", r"names no run .*near: .*bbbb0003"),
         ("zz", r"names no run .*splitbrain list"),
         ("", r"names no run"),
-        ("@last~4", r"holds 4 run\(s\)"),
+        ("@last~4", r"holds 4 runs; the first is .*aaaa0001"),
         ("@lst", r"write @last"),
         ("@last~-1", r"write @last"),
         ("@last-group~1", r"names a group of 2 runs: .*aaaa0002, .*bbbb0003"),
@@ -111,3 +111,12 @@ def test_an_empty_store_says_where_it_is(tmp_path, monkeypatch):
     for name in ("@last", "aaaa0001"):
         with pytest.raises(StoreError, match=rf"{tmp_path}/runs \(runs are stored where they were started"):
             find_runs(Path("runs"), name)
+
+
+def test_an_experiment_with_too_few_groups_is_named_after_their_number(store):
+    with create(store, msgspec.structs.replace(PLAN, experiment="one"), group="g4"):
+        pass
+    with pytest.raises(StoreError, match=r"holds 1 group of one; the first is g4$"):
+        find_runs(store, "one~1")
+    with pytest.raises(StoreError, match=r"holds 3 groups of election; the first is g1$"):
+        find_runs(store, "election~3")
