@@ -496,11 +496,13 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.run.sweep": ("compat.runs",),
     "experiments.tools.capacity.size.measured": ("compat.runs",),
     "experiments.define.spec.warning_checks": ("compat.runs",),
+    "experiments.results.store": ("compat.store",),
     "experiments.results.store.folder": ("cluster.whole_files",),
     "experiments.results.store.origin": ("experiments.results.store.checkout",),
-    "experiments.results.store.query": ("experiments.results.store.sheet_texts",),
+    "experiments.results.store.query": ("experiments.results.store.sheet_texts", "experiments.results.store.views"),
     "experiments.results.store.recorded": ("experiments.results.store.verified",),
-    "experiments.results.store.tables": ("compat.runs",),
+    "experiments.results.store.source": ("compat.store",),
+    "experiments.results.store.tables": ("compat.runs", "compat.store"),
     "experiments.tools.learn.teaching.folder": ("compat.course",),
     "experiments.tools.learn.teaching.mystery": ("compat.course",),
 }
@@ -933,5 +935,9 @@ RETIRED_MEMBERS = {
         for name in ("failing", "last_begun_ns", "longest_ns", "oks", "outages", "unasked", "uptime")
     },
     "experiments.measure.metrics.shared_counts": {"SharedCounts.answers": "compat.metrics.answers_in_counts"},
+    "experiments.results.store.source": {
+        "Source.drawn_one_in": "compat.store.drawn_one_in",
+        "Source.operations": "compat.store.operations",
+    },
 }
 """Released methods that splitbrain no longer uses: module -> class and method -> the function that it is now."""

@@ -5,8 +5,9 @@ from typing import Any
 import numpy as np
 
 from splitbrain.cluster.nearest_rank import rank_of
+from splitbrain.compat.store import OUTCOMES, Operations
 from splitbrain.experiments.measure.recording import Unsent
-from splitbrain.experiments.results.store.source import OUTCOMES, Ints, Operations
+from splitbrain.experiments.results.store.source import Ints
 from splitbrain.experiments.views.report.distribution import FUNCTIONS, POINTS
 from splitbrain.experiments.views.report.series import COARSE, DOTS, ENOUGH, FINE, LEAST, US, Bins, bins_for
 

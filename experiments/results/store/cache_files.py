@@ -20,7 +20,7 @@ import msgspec
 
 from splitbrain.cluster.store_folders import GROUPS, is_store
 from splitbrain.cluster.whole_files import draft_of
-from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.errors import as_store_error
 from splitbrain.experiments.results.store.origin import sources_hash, versions
 
 CACHE = Path(GROUPS, "cache")
@@ -104,10 +104,8 @@ def cache_files(store: Path) -> Iterator[CacheFile]:
 def remove_files(files: Iterable[CacheFile]) -> None:
     """Raises StoreError at the first that can't be removed."""
     for file in files:
-        try:
+        with as_store_error(f"{file.path} can't be removed"):
             file.path.unlink(missing_ok=True)
-        except OSError as error:
-            raise StoreError(f"{file.path} can't be removed: {error.strerror or error}") from error
 
 
 def _checksum(key: str, content: bytes) -> bytes:

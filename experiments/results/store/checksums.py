@@ -67,11 +67,8 @@ def of_files(folder: Path, *, without: Collection[str] = ()) -> dict[str, str]:
 
 
 def _of_file(path: Path) -> str:
-    digest = hashlib.sha256()
     with path.open("rb", buffering=0) as file:
-        while data := file.read(1 << 18):
-            digest.update(data)
-    return digest.hexdigest()
+        return hashlib.file_digest(file, "sha256").hexdigest()
 
 
 def load(folder: Path | str) -> Checksums | None:

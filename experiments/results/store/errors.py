@@ -32,6 +32,15 @@ class DamagedRun(StoreError):
         )
 
 
+@contextmanager
+def as_store_error(problem: str) -> Iterator[None]:
+    """Turn an OSError into a StoreError: the problem, such as "runs can't be read", and the system's reason."""
+    try:
+        yield
+    except OSError as error:
+        raise StoreError(f"{problem}: {error.strerror or error}") from error
+
+
 def note_unverified(folder: Path) -> None:
     """Record that a run without checksums was opened; see `suspecting_damage`."""
     if (folders := _unverified.get()) is not None:

@@ -40,7 +40,7 @@ class EventRows:
         columns["time_ns"] += times_ns
         columns["node"] += nodes
         columns["name"] += map(self._names.get, nodes)
-        columns["kind"] += map(_tag, map(type, items))
+        columns["kind"] += map(tag_of, map(type, items))
         columns["fields"] += fields
         self.bytes += sum(map(len, fields))
 
@@ -55,7 +55,7 @@ class EventRows:
 
 
 @cache
-def _tag(kind: type[Event]) -> str:
+def tag_of(kind: type[Event]) -> str:
     """The name under which an event type is stored."""
     return str(kind.__struct_config__.tag)
 

@@ -32,7 +32,7 @@ from splitbrain.experiments.results.store.description import (
     decoded,
     read_description,
 )
-from splitbrain.experiments.results.store.errors import DamagedRun, StoreError, note_unverified
+from splitbrain.experiments.results.store.errors import DamagedRun, StoreError, as_store_error, note_unverified
 from splitbrain.experiments.results.store.index import LOCK, locked
 from splitbrain.experiments.results.store.marks import MARKS
 from splitbrain.experiments.results.store.origin import Origin
@@ -208,14 +208,11 @@ def _copy_tables(source: Path, folder: Path) -> dict[str, str]:
 
     With links, damage to one run would reach the other.
     """
-    from splitbrain.experiments.results.store.tables import (  # lazy: reading summaries needs no tables
-        EVENTS,
-        HISTORY,
-        METRICS,
-    )
+    from splitbrain.experiments.results.store import tables  # lazy: reading summaries needs no tables
 
     listed, copied = checksums.load(source), {}
-    for name in (EVENTS, HISTORY, METRICS, *[EVIDENCE] * (source / EVIDENCE).exists()):
+    evidence = [EVIDENCE] if (source / EVIDENCE).exists() else []
+    for name in (tables.EVENTS, tables.HISTORY, tables.METRICS, *evidence):
         if listed is None or name not in listed.files:
             raise DamagedRun(source / name, "it has no checksum")
         checksums.compare(source / name, listed.files[name])
@@ -227,17 +224,13 @@ def _copy_tables(source: Path, folder: Path) -> dict[str, str]:
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
     """Write the first files of a run folder. Returns the descriptor that holds its lock, and their checksums."""
-    from splitbrain.experiments.results.store.user_classes import (  # lazy: `list` needs no systems or metrics
-        CLASSES,
-        classes_of,
-    )
+    from splitbrain.experiments.results.store.user_classes import CLASSES, classes_of  # lazy, as in `open_run`
 
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
     if (classes := classes_of(plan)) is not None:
         write_atomically(folder / CLASSES, classes)
-    code = code_of(plain)
-    if code is not None:
+    if (code := code_of(plain)) is not None:
         write_atomically(folder / CODE, code)
     if source is not None:
         write_atomically(folder / EXPERIMENT, _with_note(source) if plan.params else source)
@@ -269,7 +262,8 @@ def open_run(path: Path) -> StoredRun:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
         raise StoreError(f"{path} is damaged, or no run folder that this splitbrain can read: {error}") from error
-    return StoredRun(path=path, plan=plan, origin=origin, state=_state(summary, is_locked=is_locked), summary=summary)
+    unended: State = "running" if is_locked else "cut off"
+    return StoredRun(path=path, plan=plan, origin=origin, state=summary.state if summary else unended, summary=summary)
 
 
 def origin_of(path: Path) -> Origin:
@@ -291,10 +285,8 @@ def runs(store: Path) -> list[StoredRun]:
     """All readable runs of a store with their full plans, oldest first. `index.entries` is faster."""
     readable = []
     for path in folders(store):
-        try:
+        with suppress(StoreError):
             readable.append(open_run(path))
-        except StoreError:
-            continue
     return sorted(readable, key=lambda run: (run.origin.created_ns, run.state != "cut off", run.path.name))
 
 
@@ -311,10 +303,8 @@ def unreadable(store: Path) -> list[str]:
 
 def folders(store: Path) -> list[Path]:
     """The run folders of a store, sorted by name; empty if the store does not exist."""
-    try:
+    with as_store_error(f"the store {store} can't be read"):
         return sorted(plan.parent for plan in store.glob(f"[!.]*/{PLAN}"))
-    except OSError as error:
-        raise StoreError(f"the store {store} can't be read: {error.strerror or error}") from error
 
 
 def _decode_description(path: Path, description: Description) -> tuple[Plan, Origin, Summary | None]:
@@ -328,12 +318,6 @@ def _decode_description(path: Path, description: Description) -> tuple[Plan, Ori
     if not description.has_checksums:
         check_keys(path / SUMMARY, description.summary, msgspec.to_builtins(summary))
     return plan, origin, msgspec.structs.replace(summary, dir=str(path))  # a folder may have been moved
-
-
-def _state(summary: Summary | None, *, is_locked: bool) -> State:
-    if summary is None:
-        return "running" if is_locked else "cut off"
-    return summary.state
 
 
 def _slug(name: str) -> str:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Protocol, TypeVar
 
 from splitbrain.cluster.store_folders import GROUPS
-from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.errors import StoreError, as_store_error
 from splitbrain.experiments.results.store.index import LOCK, Entry, entries, locked
 
 ID = re.compile(r"g[0-9a-f]{8}|(?P<sweep>s[0-9a-f]{8})(-[0-9]+)?")  # a repeated sweep adds -2, -3, ...
@@ -42,14 +42,12 @@ def holding_group(store: Path, choose: Callable[[set[str]], T]) -> Iterator[T]:
     """
     folder = store.absolute() / GROUPS
     with ExitStack() as stack:
-        try:
+        with as_store_error(f"{store} can't be written to"):
             folder.mkdir(parents=True, exist_ok=True)
             with _lock(folder / LOCK):
                 chosen = choose({path.name for path in folder.iterdir() if ID.fullmatch(path.name) and locked(path)})
                 stack.enter_context(_lock(folder / chosen.group))
                 (folder / f"{chosen.group}{FINISHED}").unlink(missing_ok=True)  # a removed sweep's id is used again
-        except OSError as error:
-            raise StoreError(f"{store} can't be written to: {error.strerror or error}") from error
         stack.callback(mark_finished, folder.parent, {chosen.group})
         yield chosen
 

@@ -10,7 +10,7 @@ import os
 import re
 import time
 import zlib
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
@@ -118,11 +118,13 @@ class _Plan(msgspec.Struct):
 
 class _Verdict(msgspec.Struct):
     valid: bool | str
+    reason: str = ""
 
 
 class _Expected(msgspec.Struct):
     text: str
     holds: bool | str
+    value: Any = None
 
 
 class _Harm(msgspec.Struct):
@@ -138,8 +140,8 @@ class _Impact(msgspec.Struct):
     version: int = 1
 
 
-class _Summary(msgspec.Struct):
-    """The fields of `summary.json` that the index needs."""
+class ShortSummary(msgspec.Struct):
+    """The fields of `summary.json` that the index and the tables of `sql` need."""
 
     ok: bool = False
     interrupted: bool = False
@@ -224,8 +226,7 @@ def _stamp(folder: str) -> Stamp | None:
     """A value that changes when a run's files do; None if this is not a run's folder.
 
     It covers the folder, whose time every atomic write changes, and the plan and the summary, which an editor may
-    change
-    in place.
+    change in place.
     """
     try:
         plan, directory = os.stat(f"{folder}/{PLAN}"), os.stat(folder)
@@ -241,15 +242,13 @@ def _stamp(folder: str) -> Stamp | None:
 
 def entry_of(folder: str) -> Entry:
     """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off."""
-    from splitbrain.experiments.results.store.program_hashes import (
-        kept_hashes,  # lazy: a current index needs no classes
-    )
+    from splitbrain.experiments.results.store.program_hashes import kept_hashes  # lazy: a current index needs neither
     from splitbrain.experiments.results.store.user_code import code_hashes
 
     try:
         description = read_description(folder)
         plan = decoded(folder, PLAN, description.plan, _Plan)
-        summary = None if description.summary is None else decoded(folder, SUMMARY, description.summary, _Summary)
+        summary = None if description.summary is None else decoded(folder, SUMMARY, description.summary, ShortSummary)
         marks = read_marks(Path(folder)) if os.path.exists(f"{folder}/{MARKS}") else Marks()
         parts = decoded(folder, PLAN, description.plan, dict[str, msgspec.Raw])
         lag_bounds = _lag_bounds(folder, description.summary) if summary and summary.has_lag else {}
@@ -330,7 +329,7 @@ def _identity(folder: Path) -> Identity:
     return Identity("", "", 0, "")
 
 
-def _with_summary(entry: Entry, summary: _Summary) -> Entry:
+def _with_summary(entry: Entry, summary: ShortSummary) -> Entry:
     from splitbrain.experiments.measure.metrics import reading  # lazy: a current index needs no metrics
     from splitbrain.experiments.results.store.harms import WITH_TOTAL_OUTAGES
 
@@ -386,14 +385,10 @@ def _load(store: Path) -> dict[str, _Cached]:
 
 def _save(store: Path, cached: Iterable[_Cached]) -> None:
     """Replace the index atomically, unless the folder is read-only. Entries that changed just now are left out."""
-    data = msgspec.msgpack.encode(list(_settled(cached)))
+    settled_ns = time.time_ns() - SETTLED_NS
+    data = msgspec.msgpack.encode([row for row in cached if row.stamp[0] < settled_ns])
     with suppress(OSError), draft_of(store / INDEX, durable=False) as draft:
         draft.write_bytes(_head(data) + data)
-
-
-def _settled(cached: Iterable[_Cached]) -> Iterator[_Cached]:
-    before = time.time_ns() - SETTLED_NS
-    return (row for row in cached if row.stamp[0] < before)
 
 
 def _head(data: bytes) -> bytes:

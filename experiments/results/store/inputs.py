@@ -18,7 +18,7 @@ from splitbrain.cluster.user_class import is_current, loaded_sources, text_in
 from splitbrain.cluster.whole_files import draft_of
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.user_classes import has_user_code
-from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.errors import as_store_error
 from splitbrain.experiments.results.store.input_files import (
     Snapshot,
     changed_since,
@@ -128,12 +128,10 @@ def keep_inputs(store: Path, name: str, inputs: Snapshot | None) -> None:
     """Store the input files of a group or a search, if it has any. Raises StoreError."""
     if inputs is None:
         return
-    try:
+    with as_store_error(f"{store} can't be written to"):
         (store / INPUTS).mkdir(parents=True, exist_ok=True)
         with draft_of(store / INPUTS / name, durable=False) as draft:
             draft.write_text(json.dumps(msgspec.structs.asdict(inputs)))  # msgspec refuses names that are not UTF-8
-    except OSError as error:
-        raise StoreError(f"{store} can't be written to: {error.strerror or error}") from error
 
 
 def kept_inputs(store: Path, name: str) -> Snapshot | None:

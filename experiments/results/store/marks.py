@@ -3,14 +3,13 @@
 import fcntl
 import os
 import re
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.errors import StoreError, as_store_error
 from splitbrain.experiments.text.decoding import decode_json
 
 MARKS = "marks.json"
@@ -45,39 +44,28 @@ def tag(folder: Path, *, add: tuple[str, ...] = (), remove: tuple[str, ...] = ()
             )
         if RESERVED.fullmatch(name):
             raise StoreError(f"{name!r} is no tag: it looks like the id of a run or a group")
-    return _update(folder, lambda marks: tuple(sorted({*marks.tags, *add} - set(remove))), None)
+    return _update(folder, lambda old: Marks(tags=tuple(sorted({*old.tags, *add} - set(remove))), note=old.note))
 
 
 def note(folder: Path, text: str) -> Marks:
     """Replace a run's note; an empty text removes it. Raises StoreError."""
     if len(text) > LONGEST_NOTE:
         raise StoreError(f"a note of {len(text):,} characters; {LONGEST_NOTE:,} are allowed")
-    return _update(folder, None, text.encode("utf-8", "backslashreplace").decode())
+    return _update(folder, lambda old: Marks(tags=old.tags, note=text.encode("utf-8", "backslashreplace").decode()))
 
 
-def _update(folder: Path, tags: Callable[[Marks], tuple[str, ...]] | None, text: str | None) -> Marks:
-    with _exclusive(folder):
-        marks = read_marks(folder)
-        marks = Marks(tags=tags(marks) if tags else marks.tags, note=marks.note if text is None else text)
-        try:
+def _update(folder: Path, change: Callable[[Marks], Marks]) -> Marks:
+    """Change the marks under a lock on the directory itself, not the run's lock file, so that no change is lost."""
+    with as_store_error(f"{folder} is no run folder"):
+        descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        marks = change(read_marks(folder))
+        with as_store_error(f"{folder / MARKS} can't be written"):
             if marks == Marks():
                 (folder / MARKS).unlink(missing_ok=True)
             else:
                 write_atomically(folder / MARKS, msgspec.json.encode(marks) + b"\n")
-        except OSError as error:
-            raise StoreError(f"{folder / MARKS} can't be written: {error.strerror or error}") from error
-    return marks
-
-
-@contextmanager
-def _exclusive(folder: Path) -> Iterator[None]:
-    """Lock the directory itself, so that concurrent changes of marks are not lost. This is not the run's lock file."""
-    try:
-        descriptor = os.open(folder, os.O_RDONLY)
-    except OSError as error:
-        raise StoreError(f"{folder} is no run folder: {error.strerror or error}") from error
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX)
-        yield
     finally:
         os.close(descriptor)
+    return marks

@@ -31,15 +31,13 @@ from splitbrain.experiments.define.plan.stand_ins import Module, Program
 from splitbrain.experiments.define.plan.stored import UserClasses
 from splitbrain.experiments.define.plan.user_classes import described, user_class_paths
 from splitbrain.experiments.measure.recording import parquet
-from splitbrain.experiments.measure.recording.databases import connection_for
 from splitbrain.experiments.measure.recording.stored_values import from_json
-from splitbrain.experiments.results.store.tables import EVENTS
+from splitbrain.experiments.results.store.event_rows import tag_of
+from splitbrain.experiments.results.store.tables import EVENTS, UnreadableTable, rows_in
 from splitbrain.experiments.results.store.user_code import OwnCode
 
 MAX_TEXT = 1_000_000  # most bytes read from a source file outside the run, or from a decompressed one
-COMPRESSED_SOURCE = re.compile(
-    r'^CODE = """([^"]*)"""\nexec\(compile\(zlib', re.MULTILINE
-)  # the compressed source of a mystery's servers
+COMPRESSED_SOURCE = re.compile(r'^CODE = """([^"]*)"""\nexec\(compile\(zlib', re.MULTILINE)  # of a mystery's servers
 DEPTH = 6  # most nested tuples in a field of an event whose class is unknown
 
 
@@ -145,24 +143,20 @@ def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path, mod
     built_in = [SYSTEMS[name] for name in names if name in SYSTEMS]
     kinds = (*built_in, *systems.values())
     events = (*(event for kind in kinds for event in (*kind.events, *client_of(kind).events)), *COMPONENT_EVENTS)
-    declared = {_tag(event): event for event in (*events, *FABRIC_EVENTS)}
+    declared = {tag_of(event): event for event in (*events, *FABRIC_EVENTS)}
     added = {}
     for tag, fields in _recorded(folder):
         if not _can_decode(declared.get(tag), fields):
             same = (*_events_named(tag, modules), _built_in_events().get(tag))
-            added[tag] = next((candidate for candidate in same if _can_decode(candidate, fields)), None) or _event_for(
-                tag, fields
-            )
+            fitting = next((candidate for candidate in same if _can_decode(candidate, fields)), None)
+            added[tag] = fitting or _event_for(tag, fields)
     if not added:
         return systems
-    kept = {
-        reference: [candidate for candidate in kind.events if _tag(candidate) not in added]
-        for reference, kind in systems.items()
-    }
-    return {
-        reference: type(kind.__name__, (kind,), {"events": (*kept[reference], *added.values())})
-        for reference, kind in systems.items()
-    }
+    completed = {}
+    for reference, kind in systems.items():
+        kept = [event for event in kind.events if tag_of(event) not in added]
+        completed[reference] = type(kind.__name__, (kind,), {"events": (*kept, *added.values())})
+    return completed
 
 
 def _events_named(name: str, modules: Iterable[Module]) -> Iterator[type[Event]]:
@@ -175,14 +169,11 @@ def _events_named(name: str, modules: Iterable[Module]) -> Iterator[type[Event]]
 
 def _recorded(folder: Path) -> Iterator[tuple[str, dict[str, Any]]]:
     """Each kind of event in a run's table, with the fields of one example. Later readers report damage."""
-    import duckdb  # lazy: opening other runs does not need it
-
-    path = folder / EVENTS
-    if not path.is_file():
+    if not (folder / EVENTS).is_file():
         return
-    with suppress(duckdb.Error, ValueError), connection_for(path) as connection:
-        query = f"SELECT kind, any_value(fields) FROM {parquet.FILE} GROUP BY kind ORDER BY kind"
-        for tag, fields in connection.execute(query, [parquet.exactly(path)]).fetchall():
+    query = f"SELECT kind, any_value(fields) FROM {parquet.FILE} GROUP BY kind ORDER BY kind"
+    with suppress(UnreadableTable, ValueError):
+        for tag, fields in list(rows_in(folder / EVENTS, query)):
             if isinstance(tag, str) and isinstance(values := from_json(fields or ""), dict):
                 yield tag, values
 
@@ -193,7 +184,7 @@ def _can_decode(kind: type[Event] | None, fields: Mapping[str, Any]) -> bool:
         return False
     is_ours = kind.__module__.startswith(("splitbrain.actors", "splitbrain.cluster"))
     with suppress(msgspec.ValidationError, TypeError):
-        msgspec.convert([_tag(kind), *fields.values()], kind, str_keys=True)
+        msgspec.convert([tag_of(kind), *fields.values()], kind, str_keys=True)
         return len(fields) <= len(kind.__struct_fields__) and (is_ours or set(fields) <= set(kind.__struct_fields__))
     return False
 
@@ -205,8 +196,4 @@ def _event_for(tag: str, fields: Mapping[str, Any]) -> Any:
 
 @cache
 def _built_in_events() -> dict[str, type[Event]]:
-    return {_tag(event): event for kind in SYSTEMS.values() for event in (*kind.events, *client_of(kind).events)}
-
-
-def _tag(kind: type[Event]) -> str:
-    return str(kind.__struct_config__.tag)
+    return {tag_of(event): event for kind in SYSTEMS.values() for event in (*kind.events, *client_of(kind).events)}

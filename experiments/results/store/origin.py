@@ -48,9 +48,8 @@ def versions() -> dict[str, str]:
     installed: dict[str, str] = {}
     for folder in filter(os.path.isdir, sys.path):
         parts = (name.removesuffix(INSTALLED).partition("-") for name in os.listdir(folder) if INSTALLED in name)
-        installed = {
-            name.lower(): version for name, _, version in parts
-        } | installed  # the first on the path is the one imported
+        # The first on the path is the one imported.
+        installed = {name.lower(): version for name, _, version in parts} | installed
     if "splitbrain" not in installed and (version := _version_of_checkout()):
         installed["splitbrain"] = version
     libraries = {name: installed[name] for name in LIBRARIES if name in installed}

@@ -121,16 +121,12 @@ class ParquetFile:
         if column.bounds is not None:
             least, most = column.bounds
             nulls = {} if column.texts else {3: _long(column.nulls)}
-            chunk[12] = _struct(
-                {**nulls, 5: _bytes(most), 6: _bytes(least), 7: YES, 8: YES}
-            )  # 7 and 8: both bounds are exact
+            chunk[12] = _struct({**nulls, 5: _bytes(most), 6: _bytes(least), 7: YES, 8: YES})  # 7, 8: both are exact
         if column.bloom is not None:
             first_variant = _struct({1: _struct({})})  # the format defines only one algorithm, hash and compression
             chunk[14] = _long(self._file.tell())
-            self._file.write(
-                _struct({1: _int(len(column.bloom)), 2: first_variant, 3: first_variant, 4: first_variant}).data
-                + column.bloom
-            )
+            header = _struct({1: _int(len(column.bloom)), 2: first_variant, 3: first_variant, 4: first_variant})
+            self._file.write(header.data + column.bloom)
         return _Chunk(_struct({2: _long(start), 3: _struct(chunk)}), size)
 
     def _write_page(self, kind: int, about: dict[int, Field], data: bytes) -> int:

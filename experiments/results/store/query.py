@@ -14,7 +14,6 @@ from pathlib import Path
 from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar
 
 import duckdb
-import msgspec
 
 from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.measure.metric_name import MetricName
@@ -23,11 +22,12 @@ from splitbrain.experiments.measure.recording.stored_values import to_json
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.folder import open_run
+from splitbrain.experiments.results.store.index import Entry, ShortSummary, entries
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.store.record_files import RecordFiles, Warn, with_unique_ids
 from splitbrain.experiments.results.store.sheet_texts import quoted_name, without_formulas
-from splitbrain.experiments.results.store.views import EXAMPLES, METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
+from splitbrain.experiments.results.store.views import METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
 from splitbrain.experiments.text.decoding import is_deeper
 
 FILES = {"history": tables.HISTORY, "events": tables.EVENTS, "seconds": tables.METRICS}
@@ -46,11 +46,10 @@ POLL_S = 0.05
 MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
 T = TypeVar("T")
 Flags: TypeAlias = Mapping[str, Mapping[str, bool | None]]  # further columns of `runs`, with their values by folder
+Table: TypeAlias = tuple[dict[str, str], dict[str, list[Any]]]  # the type and the values of each column, by its name
 Given: TypeAlias = Sequence[tuple[str, str, Sequence[Any]]]  # the name, the type and the values of each column
 GIVEN = "given_columns"  # the table that has them
-LISTS_TABLES = re.compile(
-    r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE
-)  # queries that list the tables
+LISTS_TABLES = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # such a query needs all
 
 
 class QueryError(Exception):
@@ -199,13 +198,13 @@ def _interruptibly(execute: Callable[[duckdb.DuckDBPyConnection], T], connection
 
 
 @contextmanager
-def _sandboxed(sql: str, subject: QueryScope, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
+def _sandboxed(sql: str, scope: QueryScope, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
     """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
     with duckdb.connect(config={"temp_directory": ""}) as connection:
         if [str(statement.type) for statement in _statements(connection, sql)] != ["StatementType.SELECT"]:
             raise QueryError(f"one SELECT is answered, and nothing else: {sql.strip()[:80] or 'there is none'}")
         try:
-            _create_tables(connection, subject, sql, may_write)
+            _create_tables(connection, scope, sql, may_write)
             yield connection
         except duckdb.Error as error:
             raise QueryError(_explained(error)) from error
@@ -236,21 +235,18 @@ def _explained(error: duckdb.Error) -> str:
     return text
 
 
-def _create_tables(
-    connection: duckdb.DuckDBPyConnection, subject: QueryScope, sql: str, may_write: Path | None
-) -> None:
+def _create_tables(connection: duckdb.DuckDBPyConnection, scope: QueryScope, sql: str, may_write: Path | None) -> None:
     """Create the tables that a query names, then turn off external access and lock the configuration."""
     words = set(VIEWS) if LISTS_TABLES.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
     for name, make in TABLES.items():
         if name in words:
-            _table(connection, name, *make(subject))
-    if subject.given:
-        kinds = {name: kind for name, kind, _ in subject.given}
-        _table(connection, GIVEN, kinds, {name: list(values) for name, _, values in subject.given})
-    where = f"{subject.store.resolve()}/"
-    allowed = ", ".join(
-        map(parquet.quoted, (where, parquet.exactly(where)))
-    )  # DuckDB checks the glob pattern, then the files
+            _table(connection, name, *make(scope))
+    if scope.given:
+        kinds = {name: kind for name, kind, _ in scope.given}
+        _table(connection, GIVEN, kinds, {name: list(values) for name, _, values in scope.given})
+    where = f"{scope.store.resolve()}/"
+    # DuckDB checks the glob pattern, then the files.
+    allowed = ", ".join(map(parquet.quoted, (where, parquet.exactly(where))))
     connection.execute("SET autoinstall_known_extensions = false")
     connection.execute("SET autoload_known_extensions = false")
     connection.execute(f"SET allowed_directories = [{allowed}]")
@@ -258,7 +254,7 @@ def _create_tables(
         connection.execute(f"SET allowed_paths = [{parquet.quoted(str(may_write.resolve()))}]")
     connection.execute("SET enable_external_access = false")
     for name in FILES.keys() & words:
-        _view(connection, name, subject.files.paths(FILES[name]))
+        _view(connection, name, scope.files.paths(FILES[name]))
     connection.execute("SET lock_configuration = true")
 
 
@@ -276,8 +272,6 @@ def _table(
 
 def _cast(column: str, plain: str, kind: str) -> str:
     value = f"CAST({quoted_name(column)} AS {plain})"  # numpy gives no type for a column without values
-    if kind == "MAP(VARCHAR, VARCHAR)":
-        return f"CAST(CAST({value} AS JSON) AS {kind})"
     if kind == "TIMESTAMP":
         return f"make_timestamp_ns(CAST({value} AS BIGINT))::TIMESTAMP"
     return value if kind == plain else f"CAST(CAST({value} AS JSON) AS {kind})"
@@ -285,11 +279,8 @@ def _cast(column: str, plain: str, kind: str) -> str:
 
 def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str]) -> None:
     """Create a view over the same Parquet file of several runs, with a column for the run's id."""
-    columns = {column: kind for column, (kind, _) in VIEWS[name].columns.items() if column != "run"}
     if not paths:
-        empty = ", ".join(
-            f"NULL::{kind} AS {quoted_name(column)}" for column, kind in {"run": "VARCHAR", **columns}.items()
-        )
+        empty = ", ".join(f"NULL::{kind} AS {quoted_name(column)}" for column, (kind, _) in VIEWS[name].columns.items())
         connection.execute(f"CREATE VIEW {name} AS SELECT {empty} WHERE false")
         return
     connection.execute("CREATE SCHEMA IF NOT EXISTS files")  # a separate schema, hidden from SHOW TABLES
@@ -300,9 +291,9 @@ def _view(connection: duckdb.DuckDBPyConnection, name: str, paths: dict[str, str
     connection.execute(f"CREATE VIEW {name} AS {rows} {tables.WITH_SERVER if name == 'history' else ''}")
 
 
-def _runs(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _runs(scope: QueryScope) -> Table:
     """The rows of `runs`, with a column for each metric."""
-    runs = subject.runs
+    runs = scope.runs
     columns: dict[str, list[Any]] = {
         name: [getattr(entry, name) for entry in runs]
         for name in RUNS
@@ -316,83 +307,60 @@ def _runs(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
     for metric in sorted({name for entry in runs for name in entry.metrics} - RUNS.keys()):
         kinds[metric] = "DOUBLE"
         columns[metric] = [entry.metrics.get(metric) for entry in runs]
-    for name, values in subject.flags.items():
+    for name, values in scope.flags.items():
         kinds[name] = "BOOLEAN"
         columns[name] = [values.get(entry.folder) for entry in runs]
     return kinds, columns
 
 
-class _Verdict(msgspec.Struct):
-    valid: bool | str
-    reason: str = ""
-
-
-class _Expected(msgspec.Struct):
-    text: str
-    holds: bool | str
-    value: Any = None
-
-
-class _Summary(msgspec.Struct):
-    metrics: dict[str, float] = {}
-    verdicts: dict[str, _Verdict] = {}
-    expect: list[_Expected] = []
-
-
-def _summaries(subject: QueryScope) -> Iterator[tuple[str, _Summary]]:
-    for entry in subject.runs:
-        folder = subject.store / entry.folder
+def _summaries(scope: QueryScope) -> Iterator[tuple[str, ShortSummary]]:
+    for entry in scope.runs:
+        folder = scope.store / entry.folder
         try:
             if (summary := read_description(folder).summary) is not None:
-                yield entry.run, decoded(folder, SUMMARY, summary, _Summary)
+                yield entry.run, decoded(folder, SUMMARY, summary, ShortSummary)
         except StoreError as error:
-            subject.warn(str(error))
+            scope.warn(str(error))
 
 
-def _metrics(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _metrics(scope: QueryScope) -> Table:
     rows = []
-    for run, summary in _summaries(subject):
+    for run, summary in _summaries(scope):
         for metric, value in summary.metrics.items():
             name, labels = MetricName.parse(metric)
             rows.append((run, metric, name, ",".join(map("=".join, labels)), value))
     return _as_columns(METRICS, rows)
 
 
-def _verdicts(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _verdicts(scope: QueryScope) -> Table:
     rows = []
-    for run, summary in _summaries(subject):
-        rows += [
-            (run, "check", name, str(result.valid).lower(), result.reason) for name, result in summary.verdicts.items()
-        ]
-        rows += [
-            (run, "expect", result.text, str(result.holds).lower(), to_json(result.value)) for result in summary.expect
-        ]
+    for run, summary in _summaries(scope):
+        for name, verdict in summary.verdicts.items():
+            rows.append((run, "check", name, str(verdict.valid).lower(), verdict.reason))
+        for line in summary.expect:
+            rows.append((run, "expect", line.text, str(line.holds).lower(), to_json(line.value)))
     return _as_columns(VERDICTS, rows)
 
 
-def _settings(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _settings(scope: QueryScope) -> Table:
     from splitbrain.experiments.define.plan.parameters import parameters_of
-    from splitbrain.experiments.results.store.folder import open_run
 
     rows = []
-    for entry in subject.runs:
+    for entry in scope.runs:
         try:
-            run = open_run(subject.store / entry.folder)
+            run = open_run(scope.store / entry.folder)
         except StoreError as error:  # removed a moment ago, or changed
-            subject.warn(str(error))
+            scope.warn(str(error))
             continue
         settings = {**parameters_of(run.plan), **run.origin.environment()}
         rows += [(entry.run, path, tables.json_text(value)) for path, value in settings.items()]
     return _as_columns(SETTINGS, rows)
 
 
-def _as_columns(view: dict[str, Any], rows: Sequence[tuple[Any, ...]]) -> tuple[dict[str, str], dict[str, list[Any]]]:
+def _as_columns(view: dict[str, Any], rows: Sequence[tuple[Any, ...]]) -> Table:
     kinds = {name: column.kind for name, column in view.items()}
     return kinds, {name: [row[index] for row in rows] for index, name in enumerate(kinds)}
 
 
-Maker = Callable[[QueryScope], tuple[dict[str, str], dict[str, list[Any]]]]
+Maker = Callable[[QueryScope], Table]
 TABLES: dict[str, Maker] = {"runs": _runs, "metrics": _metrics, "verdicts": _verdicts, "settings": _settings}
-
-
-__all__ = ["EXAMPLES", "VIEWS", "QueryError", "Rows", "query"]

@@ -17,7 +17,7 @@ from splitbrain.cluster.journal import FABRIC_EVENTS, WITH_MESSAGES, Entry, Writ
 from splitbrain.cluster.journal_reader import DamagedJournal, read_flushes, read_journal
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import checkers_of, event_types, topology_of, with_plan
-from splitbrain.experiments.measure.recording import FrequentEvents, LazyEvents, Recorder, Recording, record
+from splitbrain.experiments.measure.recording import LazyEvents, Recorder, Recording, record
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.errors import DamagedRun, StoreError
@@ -29,6 +29,7 @@ GUESS_AT = 20_000  # entries after which the total of a run in progress is estim
 MANY_ENTRIES = 500_000  # a run with this many entries usually has more events than fit in memory
 MANY_BYTES = 8_000_000  # so does a run with this many bytes of journals
 LONG_BYTES = 40_000_000  # with journals of this size, even few events are too large to keep in memory
+OF_RECORDS = (msgspec.MsgspecError, tables.UnreadableTable, LookupError, TypeError, ValueError, RecursionError)
 
 
 def load_recording(folder: Path) -> Recording:
@@ -45,17 +46,18 @@ def recording_of(stored: StoredRun) -> Recording:
 
     plan, folder = stored.plan, stored.path
     verify_record(stored)
-    with _explained(folder):
+    with as_damage(folder):
+        setup = topology_of(plan), plan.duration_ns, plan.warm_up_ns
         if tables.written(folder):
             kinds, until_ns = event_types(plan), tables.end_ns_of(folder)
             common = tables.common_events(folder, kinds)
             rare = tuple(kind for kind in (*kinds, *FABRIC_EVENTS) if common is None or kind not in common.counts)
             entries = tables.read_events(folder, kinds, only=None if common is None else rare)
             again = Entries(folder, plan, is_sealed=True)
-            recording = _recording(plan, entries, again=again, end_ns=until_ns, common=common)
+            recording = with_plan(record(*setup, entries, again=again, told_until_ns=until_ns, common=common), plan)
             recording = msgspec.structs.replace(recording, history=tables.read_history(folder))
         else:
-            recording = _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
+            recording = with_plan(record(*setup, _merged(folder, plan), again=Entries(folder, plan)), plan)
     if not stored.is_trusted:
         verdicts = {} if stored.summary is None else stored.summary.verdicts
         values = {} if stored.summary is None else {**stored.summary.no_value, **stored.summary.metrics}
@@ -81,7 +83,7 @@ def tabled(stored: StoredRun) -> Iterator[StoredRun]:
         return
     with tempfile.TemporaryDirectory(prefix="splitbrain-tables-") as spare:
         plan = stored.plan
-        with _explained(stored.path):
+        with as_damage(stored.path):
             entries = list(_merged(stored.path, plan))
         tables.write(Path(spare), record(topology_of(plan), plan.duration_ns, 0, entries), entries)
         yield msgspec.structs.replace(stored, path=Path(spare))
@@ -131,7 +133,7 @@ class Finaliser:
         is_long = _journal_bytes(folder) >= LONG_BYTES
         if is_long:
             gc.collect()  # the simulated nodes are in reference cycles, and the checkers need their memory
-        with _explained(folder):
+        with as_damage(folder):
             recording = with_plan(self._recorder.told(topology_of(plan), plan.duration_ns, plan.warm_up_ns), plan)
             if isinstance(recording.events, LazyEvents) and not is_long:
                 recording = msgspec.structs.replace(recording, events=recording.events.held_if_few())
@@ -150,7 +152,7 @@ def finalise(folder: Path, plan: Plan, follow: Callable[[Sequence[Written]], Non
 
     Raises: StoreError if the journals can't be read; they are then kept.
     """
-    with _explained(folder):
+    with as_damage(folder):
         finaliser = Finaliser(folder, plan, follow)
         for entries in _flushes(folder, plan):
             finaliser.take(entries)
@@ -201,13 +203,13 @@ class Entries:
 
 
 @contextmanager
-def _explained(folder: Path) -> Iterator[None]:
+def as_damage(folder: Path, errors: tuple[type[Exception], ...] = OF_RECORDS) -> Iterator[None]:
     """Turn errors from reading a record into a StoreError that names its folder."""
     try:
         yield
     except DamagedJournal as error:
         raise DamagedRun(*error.args) from error
-    except (msgspec.MsgspecError, tables.UnreadableTable, LookupError, TypeError, ValueError, RecursionError) as error:
+    except errors as error:
         raise StoreError(f"the record in {folder} is damaged, or can't be read by this splitbrain: {error}") from error
 
 
@@ -229,23 +231,3 @@ def _merged(folder: Path, plan: Plan) -> Iterable[Entry]:
     entries = list(chain.from_iterable(journals))
     entries.sort(key=lambda entry: entry.time_ns)  # stable, so a host's simultaneous entries keep their order
     return entries
-
-
-def _recording(
-    plan: Plan,
-    entries: Iterable[Entry],
-    *,
-    again: Entries,
-    end_ns: int = 0,
-    common: FrequentEvents | None = None,
-) -> Recording:
-    recording = record(
-        topology_of(plan),
-        plan.duration_ns,
-        plan.warm_up_ns,
-        entries,
-        again=again,
-        told_until_ns=end_ns,
-        common=common,
-    )
-    return with_plan(recording, plan)

@@ -21,7 +21,7 @@ from splitbrain.experiments.results.store.cache_files import (
     content_name,
     content_of,
 )
-from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.errors import StoreError, as_store_error
 from splitbrain.experiments.results.store.groups import ID, mark_finished
 from splitbrain.experiments.results.store.index import INDEX, LOCK, Entry, entries, locked
 
@@ -131,13 +131,10 @@ def remove(path: Path) -> None:
     if not path.is_dir():
         path.unlink(missing_ok=True)
         return
-    try:
-        with _holding_lock(path):
-            hidden = path if path.name.startswith(".") else path.with_name(f".{path.name}")
-            path.rename(hidden)
-            shutil.rmtree(hidden)
-    except OSError as error:
-        raise StoreError(f"{path} can't be removed: {error.strerror or error}") from error
+    with as_store_error(f"{path} can't be removed"), _holding_lock(path):
+        hidden = path if path.name.startswith(".") else path.with_name(f".{path.name}")
+        path.rename(hidden)
+        shutil.rmtree(hidden)
 
 
 @contextmanager

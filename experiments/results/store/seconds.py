@@ -46,10 +46,8 @@ def each_second(history: Mapping[str, Sequence[Any]]) -> dict[str, list[Any]]:
     rows = []
     for group, group_outcomes in sorted(outcomes.items()):
         ordered_ns = sorted(latency_ns for latency_ns in latencies[group] if latency_ns is not None)
-        counts, availability = (
-            map(group_outcomes.count, ("ok", "fail", "info")),
-            len(latencies[group]) / len(group_outcomes),
-        )
+        counts = map(group_outcomes.count, ("ok", "fail", "info"))
+        availability = len(latencies[group]) / len(group_outcomes)
         percentiles_ns = percentile(ordered_ns, 500), percentile(ordered_ns, 990)
         percentiles_ms = (None if latency_ns is None else latency_ns / 1e6 for latency_ns in percentiles_ns)
         rows.append((*group, *counts, availability, *percentiles_ms))

@@ -40,7 +40,8 @@ from splitbrain.experiments.measure.recording.command_outcomes import REPORTS
 from splitbrain.experiments.measure.recording.databases import connection_for, small_connection
 from splitbrain.experiments.measure.recording.long_history import HELD, LongHistory
 from splitbrain.experiments.measure.recording.stored_values import OPERATION_SQL, operation_of
-from splitbrain.experiments.results.store import StoredRun, StoreError, tabled, tables
+from splitbrain.experiments.results.store import StoredRun, tabled, tables
+from splitbrain.experiments.results.store.recorded import OF_RECORDS, as_damage
 
 Ints = NDArray[np.int64]
 T = TypeVar("T")
@@ -66,26 +67,6 @@ DRAWN: tuple[type[Event], ...] = (
     Abandoned,
 )
 """The events that a page shows; a run may have millions of others."""
-
-OUTCOMES = ("ok", "fail", "info")
-
-
-DRAWN_OPERATIONS = 250_000
-"""Above this many operations only every n-th is drawn, and counts n times."""
-
-
-class Operations(NamedTuple):
-    """All operations as columns, in the order of the history; of a long history only every n-th."""
-
-    intended_ns: Ints
-    ended_ns: Ints  # when the client knew the outcome or gave up; -1: never
-    outcome: Ints  # indexes into OUTCOMES
-    answered: NDArray[np.bool_]
-    region: Ints  # indexes into `regions`
-    function: Ints  # indexes into `functions`
-    regions: tuple[str, ...]
-    functions: tuple[str, ...]
-    one_in: int = 1
 
 
 def once_per_source(compute: Callable[["Source"], T]) -> Callable[["Source"], T]:
@@ -121,39 +102,6 @@ class Source(NamedTuple):
         arrays: dict[str, Any] = self.connection.execute(query, list(values)).fetchnumpy()
         return arrays
 
-    @once_per_source
-    def operations(self) -> Operations:
-        """The history in a few columns."""
-        names = "SELECT list_sort(list(DISTINCT region)), list_sort(list(DISTINCT function)) FROM history"
-        [(regions, functions)] = self.connection.execute(names).fetchall()
-        one_in = self.drawn_one_in()
-        arrays = self.columns(
-            "SELECT intended_ns, coalesce(ended_ns, -1) AS ended_ns, answered, "
-            f"list_position({list(OUTCOMES)}, outcome) - 1 AS outcome, "
-            "list_position(?, region) - 1 AS region, list_position(?, function) - 1 AS function "
-            "FROM history WHERE place % ? = 0 ORDER BY place",
-            regions or [],
-            functions or [],
-            one_in,
-        )
-        return Operations(
-            intended_ns=arrays["intended_ns"],
-            ended_ns=arrays["ended_ns"],
-            outcome=arrays["outcome"].astype(np.int64),
-            answered=arrays["answered"],
-            region=arrays["region"].astype(np.int64),
-            function=arrays["function"].astype(np.int64),
-            regions=tuple(regions or ()),
-            functions=tuple(functions or ()),
-            one_in=one_in,
-        )
-
-    @once_per_source
-    def drawn_one_in(self) -> int:
-        """The sampling factor n: one in n operations is drawn."""
-        [(count,)] = self.connection.execute("SELECT count(*) FROM history").fetchall()
-        return max(1, -(-int(count) // DRAWN_OPERATIONS))
-
     def rows(self, columns: str, where: str = "true") -> list[Any]:
         """These columns of the operations for which a condition holds, in the order of the history."""
         return self.connection.execute(f"SELECT {columns} FROM history WHERE {where} ORDER BY place").fetchall()
@@ -183,17 +131,13 @@ def opened(stored: StoredRun, *, loads_history: bool = True) -> Iterator[Source]
     """
     with tabled(stored) as with_tables, _connection_for(with_tables.path) as connection:
         folder = with_tables.path
-        try:
+        with as_damage(stored.path, (*OF_RECORDS, duckdb.Error)):
             _add_tables(connection, folder, loads_history=loads_history)
             entries = list(tables.read_events(folder, event_types(stored.plan), only=_drawn_events(stored.plan)))
             recording = _recording(stored.plan, connection, entries)
             [(count,)] = connection.execute("SELECT count(*) FROM history").fetchall()
             if count > HELD:
                 recording = msgspec.structs.replace(recording, history=LongHistory(folder / tables.HISTORY, count))
-        except (duckdb.Error, tables.UnreadableTable, msgspec.MsgspecError, LookupError, ValueError) as error:
-            raise StoreError(
-                f"the record in {stored.path} is damaged, or can't be read by this splitbrain: {error}"
-            ) from error
         yield Source(stored, recording, connection, results={})
 
 

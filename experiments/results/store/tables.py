@@ -6,7 +6,6 @@ Values are JSON text, so that any Parquet reader can use them; times are integer
 import errno
 import os
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -21,7 +20,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.whole_files import draft_of, sync_folder
 from splitbrain.experiments.measure.recording import FrequentEvents, Recording, parquet, too_many
 from splitbrain.experiments.measure.recording.answers import answered_in, exclusions
-from splitbrain.experiments.measure.recording.databases import connection_for, short_connection, small_connection
+from splitbrain.experiments.measure.recording.databases import connection_for, small_connection
 from splitbrain.experiments.measure.recording.long_history import HELD, ROWS, LongHistory
 from splitbrain.experiments.measure.recording.recording import Reaches, furthest
 from splitbrain.experiments.measure.recording.stored_values import (
@@ -32,7 +31,7 @@ from splitbrain.experiments.measure.recording.stored_values import (
     operation_of,
     to_json,
 )
-from splitbrain.experiments.results.store.event_rows import EVENT_COLUMNS, Rows
+from splitbrain.experiments.results.store.event_rows import EVENT_COLUMNS, Rows, tag_of
 from splitbrain.experiments.results.store.parquet_file import BYTES, ParquetFile
 from splitbrain.experiments.results.store.seconds import EACH_SECOND, SECOND_COLUMNS, SECOND_NS, each_second
 
@@ -189,12 +188,9 @@ def write_seconds(folder: Path) -> None:
     """Write the metrics of each second of a long history that is on disk, SLICE_S seconds at a time."""
     with small_connection() as connection:
         connection.read_parquet(parquet.exactly(folder / HISTORY), hive_partitioning=False).create_view("history")
-        cursor = connection.execute(
-            "SELECT min(intended_ns) // 1000000000, max(intended_ns) // 1000000000 FROM history"
-        )
-        ((first, last),) = cursor.fetchall()
+        ((first_ns, last_ns),) = connection.execute("SELECT min(intended_ns), max(intended_ns) FROM history").fetchall()
         part = "WITH source AS (SELECT * FROM history WHERE intended_ns >= ? AND intended_ns < ?)"
-        begins = range(first, last + 1, SLICE_S)
+        begins = range(first_ns // SECOND_NS, last_ns // SECOND_NS + 1, SLICE_S)
         values = [[second * SECOND_NS, (second + SLICE_S) * SECOND_NS] for second in begins]
         connection.execute(f"CREATE TABLE seconds AS {part} {EACH_SECOND}", values[0])
         for bounds in values[1:]:
@@ -235,29 +231,20 @@ def names_of(topology: Topology) -> dict[NodeId, str]:
     return dict(enumerate(map(topology.name, range(len(topology.regions)))))
 
 
-def read(folder: Path, events: tuple[type[Event], ...]) -> tuple[list[Entry], Sequence[Operation]]:
-    """All entries except invokes and returns, and the history.
-
-    Raises: UnreadableTable if a file is no Parquet file with the right columns.
-    """
-    return list(read_events(folder, events)), read_history(folder)
-
-
 def read_history(folder: Path) -> Sequence[Operation]:
     """The history; a long one stays in its file. Raises UnreadableTable."""
     path = folder / HISTORY
-    with _explained(path), short_connection() as connection:
-        ((count,),) = connection.execute(f"SELECT count(*) FROM {parquet.FILE}", [parquet.exactly(path)]).fetchall()
+    ((count,),) = rows_in(path, f"SELECT count(*) FROM {parquet.FILE}")
     if count > HELD:
         return LongHistory(path, count)
-    return [operation_of(row) for row in _rows(path, OPERATION_SQL)]
+    return [operation_of(row) for row in rows_in(path, f"SELECT {OPERATION_SQL} FROM {parquet.FILE}")]
 
 
 def end_ns_of(folder: Path) -> int:
     """The time of the last entry, as far as known; 0 without any. Raises UnreadableTable."""
-    times_ns = {HISTORY: "greatest(invoke_ns, ended_ns)", EVENTS: "time_ns"}
-    last_ns = [_one_value(folder / file, f"coalesce(max({time_ns}), 0)") for file, time_ns in times_ns.items()]
-    return int(max(last_ns))
+    ((history_ns,),) = rows_in(folder / HISTORY, f"SELECT max(greatest(invoke_ns, ended_ns)) FROM {parquet.FILE}")
+    ((events_ns,),) = rows_in(folder / EVENTS, f"SELECT max(time_ns) FROM {parquet.FILE}")
+    return int(max(history_ns or 0, events_ns or 0))
 
 
 def common_events(folder: Path, events: tuple[type[Event], ...]) -> FrequentEvents | None:
@@ -266,10 +253,8 @@ def common_events(folder: Path, events: tuple[type[Event], ...]) -> FrequentEven
     Raises: UnreadableTable; KeyError for an event that no actor of the run emits.
     """
     path, kinds = folder / EVENTS, _by_tag(events)
-    with _explained(path), connection_for(path) as connection:
-        query = f"SELECT kind, count(*) FROM {parquet.FILE} GROUP BY kind ORDER BY kind"
-        counts = {kinds[tag]: count for tag, count in connection.execute(query, [parquet.exactly(path)]).fetchall()}
-    if not (common := too_many(counts)):
+    query = f"SELECT kind, count(*) FROM {parquet.FILE} GROUP BY kind ORDER BY kind"
+    if not (common := too_many({kinds[tag]: count for tag, count in rows_in(path, query)})):
         return None
     if Committed not in common:
         return FrequentEvents(common)
@@ -282,23 +267,16 @@ def _reaches(path: Path) -> tuple[Reaches, Reaches]:
     index, commits = "max((fields->>'index')::BIGINT)", f"{parquet.FILE} WHERE kind = 'Committed'"
     waits = f"{parquet.FILE} WHERE kind = 'FinalPhaseEntered' AND (fields->>'step') = 'wait'"
     before_wait = f"{index} FILTER (time_ns < (SELECT max(time_ns) FROM {waits}))"
-    with _explained(path), connection_for(path) as connection:
-        query = f"SELECT node, {index}, {before_wait} FROM {commits} GROUP BY node"
-        rows = connection.execute(query, [parquet.exactly(path)] * 2).fetchall()
+    rows = list(
+        rows_in(path, f"SELECT node, {index}, {before_wait} FROM {commits} GROUP BY node", parquet.exactly(path))
+    )
     at_the_end = {node: reach for node, reach, _ in rows}
     return at_the_end, {node: reach for node, _, reach in rows if reach is not None}
 
 
-def _one_value(path: Path, aggregate: str) -> Any:
-    with _explained(path), connection_for(path) as connection:
-        query = f"SELECT {aggregate} FROM {parquet.FILE}"
-        ((value,),) = connection.execute(query, [parquet.exactly(path)]).fetchall()
-    return value
-
-
 def _by_tag(events: tuple[type[Event], ...]) -> dict[str, type[Event]]:
     """All kinds of events that a run may have, by their name in its files."""
-    return {str(kind.__struct_config__.tag): kind for kind in (*events, *FABRIC_EVENTS)}
+    return {tag_of(kind): kind for kind in (*events, *FABRIC_EVENTS)}
 
 
 def read_events(
@@ -306,12 +284,12 @@ def read_events(
 ) -> Iterator[Entry]:
     """Yield the entries other than invokes and returns, in order; with `only`, just those of these types.
 
-    Raises: UnreadableTable, as soon as something can't be read.
+    Raises: UnreadableTable, as soon as something can't be read; KeyError for an event that no actor of the run emits.
     """
-    kinds = _by_tag(events)
-    tags = None if only is None else [str(kind.__struct_config__.tag) for kind in only]
-    for time_ns, node, kind, fields in _rows(folder / EVENTS, "time_ns, node, kind, fields", kinds=tags):
-        yield Entry(time_ns, node, _event(kinds, kind, fields))
+    kinds, query = _by_tag(events), f"SELECT time_ns, node, kind, fields FROM {parquet.FILE}"
+    where, values = ("", []) if only is None else ("WHERE list_contains(?, kind)", [list(map(tag_of, only))])
+    for time_ns, node, tag, fields in rows_in(folder / EVENTS, f"{query} {where}", *values):
+        yield Entry(time_ns, node, msgspec.convert([tag, *from_json(fields).values()], kinds[tag], str_keys=True))
 
 
 def history_columns(topology: Topology, history: Sequence[Operation]) -> dict[str, Sequence[Any]]:
@@ -325,11 +303,6 @@ def history_columns(topology: Topology, history: Sequence[Operation]) -> dict[st
     for name in JSON_COLUMNS:
         columns[name] = all_to_json(columns[name])
     return {name: columns[name] for name in HISTORY_COLUMNS}
-
-
-def _event(kinds: dict[str, type[Event]], kind: str, fields: str) -> Event:
-    """Decode a stored event. Raises KeyError for an event that no actor of the run emits."""
-    return msgspec.convert([kind, *from_json(fields).values()], kinds[kind], str_keys=True)
 
 
 def write_rows(path: Path, rows: Sequence[dict[str, Any]]) -> None:
@@ -375,27 +348,22 @@ def write_rows_of(path: Path, rows: "duckdb.DuckDBPyRelation") -> None:
     try:
         rows.write_parquet(str(path), compression="zstd", row_group_size=PART, row_group_size_bytes=GROUP)
     except duckdb.IOException as error:
-        full = os.strerror(errno.ENOSPC) in str(error)
-        raise OSError(
-            errno.ENOSPC if full else errno.EIO, f"{path.name}: the disk is full" if full else str(error)
-        ) from error
+        if os.strerror(errno.ENOSPC) in str(error):
+            raise OSError(errno.ENOSPC, f"{path.name}: the disk is full") from error
+        raise OSError(errno.EIO, str(error)) from error
 
 
-def _rows(path: Path, columns: str, *, kinds: Sequence[str] | None = None) -> Iterator[tuple[Any, ...]]:
-    """The rows in the order in which they were written; the connection keeps that order with a filter too."""
-    where, values = ("", []) if kinds is None else ("WHERE list_contains(?, kind)", [list(kinds)])
-    with _explained(path), connection_for(path) as connection:
-        cursor = connection.execute(f"SELECT {columns} FROM {parquet.FILE} {where}", [parquet.exactly(path), *values])
-        while rows := cursor.fetchmany(ROWS):
-            yield from rows
+def rows_in(path: Path, query: str, *values: object) -> Iterator[tuple[Any, ...]]:
+    """The rows of a query whose first parameter is `parquet.FILE`. They keep their order, also with a filter.
 
-
-@contextmanager
-def _explained(path: Path) -> Iterator[None]:
-    """Turn DuckDB's errors into an UnreadableTable that names the file."""
+    Raises: UnreadableTable, which names the file.
+    """
     import duckdb
 
     try:
-        yield
+        with connection_for(path) as connection:
+            cursor = connection.execute(query, [parquet.exactly(path), *values])
+            while rows := cursor.fetchmany(ROWS):
+                yield from rows
     except duckdb.Error as error:
         raise UnreadableTable(f"{path.name}: {str(error).splitlines()[0]}") from error

@@ -46,9 +46,7 @@ def to_read(plan: Plan, folder: Path) -> Plan:
         return plan
     use_copies = partial(use_code, folder)
     if (text := checksums.read(folder, CLASSES, checksums.load(folder))) is None:
-        from splitbrain.experiments.results.store.old_classes import (
-            derived,  # lazy: only runs of earlier releases need it
-        )
+        from splitbrain.experiments.results.store.old_classes import derived  # lazy: only for runs of old releases
 
         return with_classes(plan, derived(folder, plan, kept_code(folder)), use_copies)
     try:

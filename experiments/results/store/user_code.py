@@ -45,11 +45,7 @@ def _modules_beside(files: tuple[Source, ...]) -> dict[str, Source]:
     from splitbrain.cluster.user_modules import imported_beside  # lazy: few runs have users' files
 
     folders = {Path(source.path).parent for source in files}
-    return {name: source for name, source in imported_beside().items() if _is_under(source, folders)}
-
-
-def _is_under(source: Source, folders: set[Path]) -> bool:
-    return any(folder in folders for folder in Path(source.path).parents)
+    return {name: module for name, module in imported_beside().items() if folders & set(Path(module.path).parents)}
 
 
 def kept_code(folder: Path) -> OwnCode | None:

@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.folder import StoredRun
-from splitbrain.experiments.results.store.recorded import _explained, recording_of
+from splitbrain.experiments.results.store.recorded import as_damage, recording_of
 from splitbrain.experiments.results.store.verified import verify_record
 
 EVENTS = (Abandoned, FaultInjected, FaultHealed, FinalPhaseEntered, HostClock)
@@ -35,7 +35,7 @@ def _of_clients(run: StoredRun, *, in_file: bool) -> Recording:
     """A run's recording without the events of its servers. With `in_file`, its history is not read yet."""
     plan, folder = run.plan, run.path
     verify_record(run)
-    with _explained(folder):
+    with as_damage(folder):
         entries, end_ns = tables.read_events(folder, EVENTS, only=EVENTS), tables.end_ns_of(folder)
         recording = record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, entries, told_until_ns=end_ns)
         # `only` counts the operations.

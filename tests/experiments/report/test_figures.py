@@ -10,6 +10,7 @@ from support.command import SMALL, splitbrain, write
 from support.stores.made_runs import made_run
 
 from splitbrain.cluster.models.latency import load_profile, profile_names
+from splitbrain.compat.store import Operations
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics import is_answered, recoveries
 from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
@@ -18,7 +19,7 @@ from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Interval
 from splitbrain.experiments.results.store import find_run, load_recording
-from splitbrain.experiments.results.store.source import Operations, opened
+from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report import bands, coordinates, distribution, lanes, messages, series
 from splitbrain.experiments.views.report.intervals import laid_out
 
