@@ -422,7 +422,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     ),
     "experiments.compare.metrics.verdicts": ("compat.compare",),
     "experiments.compare.sides": ("experiments.compare.sides.pairing",),
-    "experiments.compare.words": ("experiments.compare.answer.verdict", "compat.compare", "compat.amounts"),
+    "experiments.compare.words": ("compat.compare", "compat.amounts"),
     "experiments.tools.search.counterexample.fault_words": ("compat.fault_words",),
     "experiments.tools.search.counterexample.file": ("compat.findings",),
     "experiments.tools.debug.diagnosis.causes": ("compat.diagnosis", "experiments.tools.debug.diagnosis.inquiry"),

@@ -11,6 +11,7 @@ from typing import NamedTuple, TypeVar
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.leaders import first_leaders
+from splitbrain.experiments.compare.answer.spared import spared_steps
 from splitbrain.experiments.compare.by_phase.groups import group_rows
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, ShiftRow, Spared
 from splitbrain.experiments.compare.metrics.anomaly_rows import anomaly_rows, with_anomalies
@@ -21,12 +22,8 @@ from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.metrics.verdicts import matched_rows
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, Pairs, Side, by_letter, is_identical, label
 from splitbrain.experiments.compare.sides.points import WHOLE, Points, baseline_plans, scenario_titles
-from splitbrain.experiments.compare.users.faults import (
-    has_equal_faults,
-    has_unequal_times,
-    spared_steps,
-    without_whole_runs,
-)
+from splitbrain.experiments.compare.users.cut_tables import without_whole_runs
+from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.machine_lag import without_lag_changes
 from splitbrain.experiments.compare.users.user_changes import Undecided
 from splitbrain.experiments.compare.users.user_tests import with_users_tested

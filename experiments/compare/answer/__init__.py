@@ -13,6 +13,7 @@ Terms
 The findings
     findings.py         all changes that the tests found (finding.py: one; user_findings.py: those on users)
     minority.py         the seeds that a finding rests on, if they are few
+    spared.py           the steps that a side was spared, and the findings that are unearned by that
     quotes.py           words a finding with a plain number of whole runs (contrasts.py: each kind of value)
 
 The verdict

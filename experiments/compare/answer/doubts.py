@@ -12,7 +12,7 @@ Of these *doubts*, the first that applies to any side is shown:
 from collections.abc import Sequence
 
 from splitbrain.experiments.compare.answer.findings import findings_of, judged_title
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow, UnknownChange
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, MetricRow
 from splitbrain.experiments.compare.metrics.estimate import FEWEST
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import MEDIAN, TAIL, THROUGHPUT
@@ -29,19 +29,17 @@ ONE_SEED = "one seed can't show the noise; run with --repeat 8"
 def doubt_of(comparison: Comparison, *, with_seeds: bool = True) -> str:
     """The gravest doubt; empty if there is none. `with_seeds`: a lack of seeds counts too."""
     parts_and_letters = comparison.tables
-    unknown: list[UnknownChange] = []
+    due_to_lag: list[str] = []
     for part, letter in parts_and_letters:
-        unknown += [change for change in part.due_to_lag if change.of == letter]
-    if unknown:
-        return _doubt_on_lag(unknown)
+        due_to_lag += [change.title for change in part.due_to_lag if change.of == letter]
+    if due_to_lag:
+        return f"only an idle machine can show whether {listed(list(dict.fromkeys(due_to_lag)), most=2)} changed"
     if any(has_few_requests(part, letter) for part, letter in parts_and_letters):
         return FEW_REQUESTS
-    for part, letter in parts_and_letters:
-        if doubt := _doubt_on_checks(part, letter):
-            return doubt
-    for part, letter in parts_and_letters:
-        if doubt := _doubt_on_first_leaders(part, letter):
-            return doubt
+    for doubt_on in (_doubt_on_checks, _doubt_on_first_leaders):
+        for part, letter in parts_and_letters:
+            if doubt := doubt_on(part, letter):
+                return doubt
     return _doubt_on_seeds(parts_and_letters) if with_seeds else ""
 
 
@@ -69,11 +67,6 @@ def lacks_intervals(part: Comparison, letter: str) -> bool:
 def fewest_seeds(comparison: Comparison, letter: str) -> int:
     """The number of seeds of a side or of the baseline, whichever has fewer."""
     return min(len(set(side.seeds)) for side in comparison.sides if side.letter in (BASELINE, letter))
-
-
-def _doubt_on_lag(unknown: Sequence[UnknownChange]) -> str:
-    titles = list(dict.fromkeys(change.title for change in unknown))
-    return f"only an idle machine can show whether {listed(titles, most=2)} changed"
 
 
 def _doubt_on_checks(part: Comparison, letter: str) -> str:

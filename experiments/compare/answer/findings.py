@@ -9,9 +9,10 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.spared import unearned_words
 from splitbrain.experiments.compare.answer.user_findings import findings_on_users
 from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, JudgedRow, MetricRow
-from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind, anomaly_of_metric, is_proven
+from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric, is_proven
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_FACTOR
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.users.measures import SERVED, quoted_measure
@@ -35,8 +36,7 @@ def findings_of(part: Comparison, letter: str) -> tuple[Finding, ...]:
 
 
 def _collect_findings(part: Comparison, letter: str) -> tuple[Finding, ...]:
-    findings: list[Finding] = []
-    findings += _findings_on_checks(part, letter)
+    findings = list(_findings_on_checks(part, letter))
     findings += _findings_on_anomalies(part, letter)
     findings += _findings_on_metrics(part, letter)
     pair = part.matched.get(letter)
@@ -44,8 +44,8 @@ def _collect_findings(part: Comparison, letter: str) -> tuple[Finding, ...]:
         findings.append(finding._replace(has_lag=finding.has_lag or _is_open(finding, pair)))
 
     is_calm = pair is not None and not any(run.plan.chaos for run in (*pair.a, *pair.b))
-    unearned_words = _unearned_words(part, letter)
-    return tuple(finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned_words) for finding in findings)
+    unearned = unearned_words(part, letter)
+    return tuple(finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned) for finding in findings)
 
 
 def _is_open(finding: Finding, pair: Matched | None) -> bool:
@@ -55,18 +55,6 @@ def _is_open(finding: Finding, pair: Matched | None) -> bool:
     measure = quoted_measure(finding.measure)
     metric = "uptime" if measure is SERVED else measure.metric  # in a closed loop, the availability hides outages
     return any(lag_bound(metric, [run.summary for run in runs if run.summary]) for runs in (pair.a, pair.b))
-
-
-def _unearned_words(part: Comparison, letter: str) -> set[str]:
-    """The directions of change that may be due only to a step of the faults that one of the two sides was spared.
-
-    A side that was spared a step looks `better`. If the baseline was spared one, the side looks `worse`.
-    """
-    words = set()
-    for spared in part.spared:
-        if spared.of == letter:
-            words.add("better" if spared.side == letter else "worse")
-    return words
 
 
 def _findings_on_checks(part: Comparison, letter: str) -> Iterator[Finding]:
@@ -107,7 +95,7 @@ def _findings_on_anomalies(part: Comparison, letter: str) -> Iterator[Finding]:
         title = anomaly.title if has_proof else title_of(row.name)
         rows_of_all_sides = [other.row for other in part.anomalies if other.anomaly == anomaly]
         texts = _value_texts(rows_of_all_sides, partial(precise_text, unit="count"))
-        yield _finding_on_row(part, row, title, texts, anomaly)
+        yield _finding_on_row(part, row, texts)._replace(title=title, anomaly=anomaly)
 
 
 def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:
@@ -115,8 +103,7 @@ def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:
     anomaly_rows = [row for _, row in part.anomalies]
     for row in part.shown:
         if row.of == letter and _is_voting_change(row) and row not in anomaly_rows:
-            title, texts = title_of(row.name), metric_texts(part, row)
-            yield _finding_on_row(part, row, title, texts, anomaly_of_metric(row.name))
+            yield _finding_on_row(part, row, metric_texts(part, row))._replace(anomaly=anomaly_of_metric(row.name))
 
 
 def unjudged_latencies(part: Comparison, letter: str) -> Iterator[Finding]:
@@ -126,7 +113,7 @@ def unjudged_latencies(part: Comparison, letter: str) -> Iterator[Finding]:
     for row in part.metrics:
         is_tested_loss = row.of == letter and row.p is not None and _likely_word(row) == "worse"
         if row.name in PERCENTILES and is_tested_loss and row.a and row.b and row.b >= EACH_FACTOR * row.a:
-            yield _finding_on_row(part, row, title_of(row.name), metric_texts(part, row), anomaly=None)
+            yield _finding_on_row(part, row, metric_texts(part, row))
 
 
 def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
@@ -145,8 +132,7 @@ def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
         else:
             continue
         if high > 0 and high >= EACH_FACTOR * low:
-            finding = _finding_on_row(part, row, title_of(row.name), metric_texts(part, row), anomaly=None)
-            yield finding._replace(word="changed")
+            yield _finding_on_row(part, row, metric_texts(part, row))._replace(word="changed")
 
 
 def _likely_word(row: MetricRow) -> str:
@@ -158,19 +144,16 @@ def _is_voting_change(row: MetricRow) -> bool:
     return row.votes and _likely_word(row) in CHANGES
 
 
-def _finding_on_row(
-    part: Comparison, row: MetricRow, title: str, texts: dict[str, str], anomaly: AnomalyKind | None
-) -> Finding:
+def _finding_on_row(part: Comparison, row: MetricRow, texts: dict[str, str]) -> Finding:
     finding = Finding(
         word=_likely_word(row),
         certainty=Certainty.PROBABLE if row.looks else Certainty.SURE,
         kind="metric",
         name=row.name,
-        title=title,
+        title=title_of(row.name),
         texts=texts,
         values=(row.a, row.b),
         point=part.point_title,
-        anomaly=anomaly,
         has_lag=has_lag_bound((row.spread_a, row.spread_b)),
     )
     return finding.of_minority(row.minority, row.of, partial(amount_text, unit=row.unit))

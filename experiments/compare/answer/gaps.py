@@ -142,28 +142,19 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
     """A line with the remedy for each of two sides that lacks a check of the other."""
     rows = [row for row in judged if row.kind == "check" and row.word == "not comparable"]
     for side, other in zip(sides, reversed(sides), strict=True):
-        lacking = {row.name for row in rows if _letter_without(row) == side.letter}
+        lacking = {row.name for row in rows if not (row.counts_a if side.letter == BASELINE else row.counts_b)}
         if names := sorted(lacking - ONLY_ON_TROUBLE):
             yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"
         if names := sorted(lacking & ONLY_ON_TROUBLE):
             yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
 
 
-def _letter_without(check: JudgedRow) -> str:
-    """The side that lacks a check which only one of two sides has."""
-    return check.of if check.counts_a else BASELINE
-
-
 def missing_deliveries(baseline: Side, side: Side, pair: Matched, tables: Mapping[str, Table]) -> Iterator[str]:
     """A line if only one of two sides shows deliveries."""
-    baseline_tables, side_tables = _tables_of(pair.a, tables), _tables_of(pair.b, tables)
-    if baseline_tables and side_tables and _has_deliveries(baseline_tables) != _has_deliveries(side_tables):
-        lacking = side if _has_deliveries(baseline_tables) else baseline
-        yield f"{lacking.title} shows no deliveries, so they are not compared"
-
-
-def _has_deliveries(tables: Sequence[Table]) -> bool:
-    return any(table.groups(function=DELIVERY) for table in tables)
+    both = (_tables_of(pair.a, tables), _tables_of(pair.b, tables))
+    on_baseline, on_side = (any(table.groups(function=DELIVERY) for table in side_tables) for side_tables in both)
+    if all(both) and on_baseline != on_side:
+        yield f"{(side if on_baseline else baseline).title} shows no deliveries, so they are not compared"
 
 
 def unmeasured_faults(

@@ -65,7 +65,8 @@ def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
         open_titles += [finding.title for finding in verdict.possible if finding.word in failing_words]
     if not reasons:  # if something was not compared, that remedy comes before more seeds for a merely wide interval
         for verdict in verdicts:
-            open_titles += _titles_with_room(verdict, fail_on)
+            may_have_changed = [question.title for question in verdict.undecided]
+            open_titles += may_have_changed if fail_on == "change" else verdict.may_be_worse
     command = ""
     if open_titles:
         whether = f"whether {listed(list(dict.fromkeys(open_titles)))} {verb}"
@@ -74,11 +75,6 @@ def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
         )
         command = command_for_more_seeds(comparison, fail_on, options)
     return Gate("undecided", ". Also, ".join(reasons), command=command) if reasons else _pass(comparison, verb)
-
-
-def _titles_with_room(verdict: SideVerdict, fail_on: str) -> Sequence[str]:
-    """The titles of what is undecided, and whose interval includes a change that would fail this gate."""
-    return [question.title for question in verdict.undecided] if fail_on == "change" else verdict.may_be_worse
 
 
 def _pass(comparison: Comparison, verb: str) -> Gate:

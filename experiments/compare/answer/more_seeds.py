@@ -81,7 +81,8 @@ def _rerun(comparison: Comparison, runs: Sequence[StoredRun], options: Options) 
     if are_whole and len(groups) == 1 and options.splits_a_group:
         splitting = [*_option("--group-by", options.group_by), *_option("--baseline", options.baseline)]
         return _Rerun(groups, new_sides=[*_latest_groups(1), *splitting])
-    if are_whole and _has_group_for_each_side(comparison, groups):
+    groups_by_side = [{run.origin.group for run in side_runs} for side_runs in comparison.runs.values()]
+    if are_whole and groups_by_side == [{group} for group in groups]:
         return _Rerun(groups, new_sides=_latest_groups(len(groups)))
     if len(runs) == len(comparison.sides):
         return _Rerun([run.origin.run for run in runs], new_sides=_latest_groups(len(runs)))
@@ -116,11 +117,6 @@ def _differ_in_other_files(comparison: Comparison) -> bool:
         if partners.is_controlled and not is_identical(partners) and not differ_in_design(partners):
             return True
     return False
-
-
-def _has_group_for_each_side(comparison: Comparison, groups: Sequence[str]) -> bool:
-    groups_by_side = [{run.origin.group for run in runs} for runs in comparison.runs.values()]
-    return groups_by_side == [{group} for group in groups]
 
 
 def _latest_groups(count: int) -> list[str]:

@@ -23,7 +23,8 @@ from splitbrain.experiments.compare.answer.possible_losses import (
     titles_that_may_be_worse,
 )
 from splitbrain.experiments.compare.answer.quotes import quoted_findings
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, Spared
+from splitbrain.experiments.compare.answer.spared import clauses_on_spared_steps
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.compare.words import listed
@@ -149,7 +150,7 @@ def verdict_in(
     comparison: Comparison, among: Sequence[Comparison], letter: str, *, with_quotes: bool = True
 ) -> SideVerdict:
     """The verdict on one side in some parts of a comparison. Only sentences need quotes, which read every request."""
-    parts = [part for part in among if _has_side(part, letter)]
+    parts = [part for part in among if any(side.letter == letter for side in part.sides)]
     findings: list[Finding] = []
     for part in parts:
         findings += quoted_findings(comparison, part, letter) if with_quotes else findings_of(part, letter)
@@ -159,7 +160,7 @@ def verdict_in(
     # A row that `looks` changed has a probable finding already.
     undecided_rows = [titled for titled in voting_rows if titled.row.word in UNDECIDED and not titled.row.looks]
     unknown = [change for part in parts for change in part.due_to_lag if change.of == letter]
-    not_tested = tuple(_clauses_on_spared_steps(parts, letter))
+    not_tested = tuple(clauses_on_spared_steps(parts, letter))
     return SideVerdict(
         of=letter,
         side=comparison.title(letter),
@@ -169,16 +170,12 @@ def verdict_in(
         undecided=_undecided(parts, letter, undecided_rows),
         may_be_worse=titles_that_may_be_worse(parts, letter, undecided_rows),
         seeds=fewest_seeds(comparison, letter),
-        is_identical=_is_identical(parts, letter),
+        is_identical=_metric_words(parts, letter) == {"identical"},
         not_tested=not_tested,
         unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
         look_worse=titles_that_look_worse(parts, letter, undecided_rows),
         unknown_words=frozenset(change.word for change in unknown if change.is_large),
     )
-
-
-def _has_side(part: Comparison, letter: str) -> bool:
-    return any(side.letter == letter for side in part.sides)
 
 
 def _voting_rows(parts: Sequence[Comparison], letter: str) -> list[TitledRow]:
@@ -220,31 +217,6 @@ def _metric_words(parts: Sequence[Comparison], letter: str) -> set[str]:
     for part in parts:
         words.update(row.word for row in part.shown if row.of == letter)
     return words - {"not comparable"}
-
-
-def _is_identical(parts: Sequence[Comparison], letter: str) -> bool:
-    return _metric_words(parts, letter) == {"identical"}
-
-
-def _clauses_on_spared_steps(parts: Sequence[Comparison], letter: str) -> Iterator[str]:
-    """A clause for each of the two sides that was spared a step, with the first such step: `raft was not tested`."""
-    for spared_letter in (BASELINE, letter):
-        records = [record for part in parts for record in _spared(part, letter, spared_letter)]
-        if not records:
-            continue
-        spared_parts = [part for part in parts if _spared(part, letter, spared_letter)]
-        points = listed([part.point_title for part in spared_parts], most=2)
-        where = f" in {points}" if spared_parts[0].point else ""
-        side, step = spared_parts[0].title(spared_letter), records[0].step
-        if records[0].is_undone_command:  # its cell in the table of harms says why
-            yield f"{side} did not carry out {step.subject if len(records) == 1 else step.fault}{where}"
-        else:
-            yield f"{side} was not tested{where} ({step.text})"
-
-
-def _spared(part: Comparison, letter: str, spared_letter: str) -> list[Spared]:
-    """The step, if any, that one of two sides was spared: the baseline, or the side with this `letter`."""
-    return [record for record in part.spared if record.of == letter and record.side == spared_letter]
 
 
 def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: Sequence[TitledRow]) -> Iterator[str]:

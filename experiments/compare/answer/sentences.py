@@ -15,20 +15,13 @@ from splitbrain.experiments.compare.words import listed
 MOST_DETAILED = 2  # with more sides than this besides the baseline, each gets only one clause each way
 MOST_SIDES = 4  # with more differing sides than this, those with the same outcome share a sentence
 
-# The words for an outcome: as the heading of a list of sides, and as the claim about one side.
-HEADINGS = {
-    "better": "Better than",
-    "trade": "A trade-off against",
-    "worse": "Worse than",
-    "different": "Different from",
-    "undecided": "Perhaps different from",
-}
-CLAIMS = {
-    "better": "is better than",
-    "worse": "is worse than",
-    "trade": "is a trade-off against",
-    "different": "differs from",
-    "undecided": "may differ from",
+# The words for an outcome: as the claim about one side, and as the heading of a list of sides.
+WORDS = {
+    "better": ("is better than", "Better than"),
+    "trade": ("is a trade-off against", "A trade-off against"),
+    "worse": ("is worse than", "Worse than"),
+    "different": ("differs from", "Different from"),
+    "undecided": ("may differ from", "Perhaps different from"),
 }
 
 
@@ -50,7 +43,7 @@ def sentences(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
 
 def _sentences_by_outcome(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
     """For each outcome, all sides that have it, and the values of the one with the gravest finding."""
-    for outcome, heading in HEADINGS.items():
+    for outcome, (_, heading) in WORDS.items():
         with_outcome = [verdict for verdict in verdicts if verdict.outcome == outcome]
         if len(with_outcome) == 1:
             yield sentence(with_outcome[0], most=1)
@@ -82,8 +75,9 @@ def sentence(verdict: SideVerdict, *, most: int = MOST_CLAUSES) -> str:
     if not verdict.stated:
         return _sentence_without_findings([verdict])
     scope = "In this run, " if verdict.seeds == 1 else ""
-    may_be_trade = verdict.outcome == "undecided" and (verdict.gains or verdict.losses)
-    claim = "may be a trade-off against" if may_be_trade else CLAIMS[verdict.outcome]
+    claim, _ = WORDS[verdict.outcome]
+    if verdict.outcome == "undecided" and (verdict.gains or verdict.losses):
+        claim = "may be a trade-off against"
     return f"{scope}{verdict.side} {claim} {verdict.baseline}: it {_clauses(verdict, most)}."
 
 

@@ -28,7 +28,6 @@ from splitbrain.experiments.compare.users.measures import (
 from splitbrain.experiments.compare.users.periods import STEADY
 from splitbrain.experiments.compare.users.user_changes import CellChange, Section, UserRow
 from splitbrain.experiments.compare.words import has_lag_bound, side_texts
-from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
 from splitbrain.experiments.results.store import StoredRun
 
@@ -71,6 +70,12 @@ class _Move(NamedTuple):
         # For other measures, a long period says more only if the change holds in most of its windows.
         extent = levels * self.row.share * self.section.seconds
         return self.is_confirmed, self.change.holds_throughout, extent, self.row.title
+
+    def is_shown_by(self, baseline: float, side: float) -> bool:
+        """Whether two quoted values read differently, and lie in its direction. They are not always the tested ones."""
+        measure = quoted_measure(self.measure)
+        is_same_way = (measure.level(side) - measure.level(baseline)) * self.change.levels > 0
+        return is_same_way and measure.text(baseline) != measure.text(side)
 
 
 def findings_on_users(part: Comparison, letter: str) -> Iterator[Finding]:
@@ -118,7 +123,7 @@ def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, l
     word = _direction_of_throughput(part, letter)
     if not any(move.measure is THROUGHPUT and move.change.word == word and move.is_confirmed for move in moves):
         return moves
-    if word == "better" and _has_longer_outage(pair.b, than=pair.a):
+    if word == "better" and _outage_ms(pair.b) > max(LONGER * _outage_ms(pair.a), LEAST_OUTAGE_MS):
         return moves
     return [move for move in moves if move.measure not in (DOWNTIME, SERVED) or move.change.word == word]
 
@@ -129,10 +134,6 @@ def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
         if row.of == letter and row.name == THROUGHPUT.metric and row.a is not None and row.b is not None:
             return "worse" if row.b < row.a else "better"
     return None
-
-
-def _has_longer_outage(runs: Sequence[StoredRun], *, than: Sequence[StoredRun]) -> bool:
-    return _outage_ms(runs) > max(LONGER * _outage_ms(than), LEAST_OUTAGE_MS)
 
 
 def _outage_ms(runs: Sequence[StoredRun]) -> float:
@@ -146,6 +147,7 @@ def _finding(moves: Sequence[_Move], part: Comparison, column: int) -> Finding:
     main = _main_move(moves)
     row = main.row
     spreads = row.quoted if main.measure in LATENCIES else row.spreads
+    both = (spreads[0], spreads[column])
     finding = Finding(
         word=main.change.word,
         certainty=max(move.change.certainty for move in moves),
@@ -153,24 +155,19 @@ def _finding(moves: Sequence[_Move], part: Comparison, column: int) -> Finding:
         name=main.measure.name,
         title=main.measure.title,
         texts=_value_texts(main, [side.letter for side in part.sides], column),
-        values=(_median(spreads[0]), _median(spreads[column])),
+        values=tuple(spread.median if spread else None for spread in both),
         point=part.point_title,
         measure=main.measure,
         users="" if row.title == ALL_USERS else row.title,
         when=main.section.when,
         size=abs(main.change.levels) * row.share,
         has_others=any(move.row.title != row.title and move.is_confirmed for move in moves),
-        has_lag=has_lag_bound((spreads[0], spreads[column])),
+        has_lag=has_lag_bound(both),
     )
-    measure, minority = quoted_measure(main.measure), row.minorities[column]
-    # The quoted values are not always the tested ones, and may have moved the other way.
-    if minority and (measure.level(minority.b) - measure.level(minority.a)) * main.change.levels > 0:
-        return finding.of_minority(minority, part.sides[column].letter, measure.text)
+    minority = row.minorities[column]
+    if minority and main.is_shown_by(minority.a, minority.b):
+        return finding.of_minority(minority, part.sides[column].letter, quoted_measure(main.measure).text)
     return finding
-
-
-def _median(spread: OverSeeds | None) -> float | None:
-    return spread.median if spread else None
 
 
 def _main_move(moves: Sequence[_Move]) -> _Move:
@@ -187,15 +184,7 @@ def _main_move(moves: Sequence[_Move]) -> _Move:
 
 def _value_texts(move: _Move, letters: Sequence[str], column: int) -> dict[str, str]:
     """By letter, each side's median, or its range if the medians don't show the change."""
-    measure = quoted_measure(move.measure)
-    spreads = move.row.quoted
-    as_range = not _medians_show_change(move, measure, spreads[0], spreads[column])
-    return side_texts(dict(zip(letters, spreads, strict=True)), measure.text, as_range=as_range)
-
-
-def _medians_show_change(move: _Move, measure: Measure, baseline: OverSeeds | None, side: OverSeeds | None) -> bool:
-    """Whether two medians of a measure read differently, and lie in the direction of a move."""
-    if not baseline or not side or measure.text(baseline.median) == measure.text(side.median):
-        return False
-    levels = measure.level(side.median) - measure.level(baseline.median)
-    return levels * move.change.levels > 0  # both have the same sign
+    baseline, side = move.row.quoted[0], move.row.quoted[column]
+    as_range = not (baseline and side and move.is_shown_by(baseline.median, side.median))
+    spreads = dict(zip(letters, move.row.quoted, strict=True))
+    return side_texts(spreads, quoted_measure(move.measure).text, as_range=as_range)

@@ -2,14 +2,11 @@
 
 from typing import Any
 
-import msgspec
-
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.sentences import sentence, sentences
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.sides.scenarios import cell_records
 
 
@@ -50,19 +47,6 @@ def _doubts(comparison: Comparison) -> list[str]:
 def result(comparison: Comparison) -> str:
     """The verdict as one paragraph."""
     return " ".join(verdict_sentences(comparison))
-
-
-def headline(comparison: Comparison, of: str) -> str:
-    """The verdict on the side with the letter `of`, as if it were the only one beside the baseline."""
-
-    def narrowed(part: Comparison) -> Comparison:
-        return msgspec.structs.replace(
-            part,
-            sides=tuple(side for side in part.sides if side.letter in (BASELINE, of)),
-            points=tuple(map(narrowed, part.points)),
-        )
-
-    return result(narrowed(comparison))
 
 
 def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:

@@ -1,4 +1,4 @@
-"""Cuts the tables of users of runs with unequal faults to the time in which those faults agree.
+"""Compares runs whose faults have unequal times only for as long as those faults agree.
 
 *Partners* are two runs, one of each side, that are compared with each other. An *edge* is the begin or the end of a
 fault.
@@ -7,14 +7,18 @@ If one side crashes from 2 to 6 s and the other from 3 to 9 s, the first table i
 from 3 to 7 s. Both tables end at 6 s, which leaves their last requests a second for their answers.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
+from msgspec import structs
+
 from splitbrain.actors.routing import LATE_MARGIN_NS
+from splitbrain.experiments.compare.comparison import CHANGES, AnomalyRow, Comparison, MetricRow
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.faults import partners
 from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
+from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Table
 
@@ -91,3 +95,24 @@ def _cut(table: Table, equal: Span) -> Table:
         if fault.span.begin_ns < end_ns
     ]
     return replace(table, span=Span(table.span.begin_ns, end_ns), faults=faults, requests=by_group)
+
+
+def without_whole_runs(part: Comparison, letters: Collection[str]) -> Comparison:
+    """The part in which the metrics and expectations of the sides with these letters don't enter the verdict.
+
+    They describe whole runs, and can't be cut to the shorter fault. Checks still count, and so do anomalies that only
+    one side has.
+    """
+
+    def without_vote(row: MetricRow, *, is_anomaly: bool) -> MetricRow:
+        occurs_on_both = all(spread and spread.high for spread in (row.spread_a, row.spread_b))
+        still_counts = row.of not in letters or (is_anomaly and not occurs_on_both)
+        return row if still_counts else structs.replace(row, votes=False)
+
+    metrics = [without_vote(row, is_anomaly=metric_definition(row.name).is_anomaly) for row in part.metrics]
+    anomalies = [AnomalyRow(anomaly, without_vote(row, is_anomaly=True)) for anomaly, row in part.anomalies]
+    judged = []
+    for row in part.judged:
+        is_in_doubt = row.of in letters and row.kind == "expect" and row.word in CHANGES
+        judged.append(structs.replace(row, word="unknown", note="may be due to unequal faults") if is_in_doubt else row)
+    return structs.replace(part, metrics=tuple(metrics), anomalies=tuple(anomalies), judged=tuple(judged))

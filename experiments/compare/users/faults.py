@@ -1,25 +1,21 @@
-"""Finds runs that are compared although their faults differ: in their steps, their times, or in what was injected.
+"""Whether the runs of two sides have the same faults, at the same times.
 
 *Partners* are two runs, one of each side, that are compared with each other. The faults of a scenario grow with the
 timeouts of its designs, so a change of a setting may change them too.
 """
 
-from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
 
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step, every_step
-from splitbrain.experiments.compare.comparison import CHANGES, AnomalyRow, Comparison, MetricRow
 from splitbrain.experiments.compare.sides.pairing import Matched, matrix_point_of
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.results.store import StoredRun
-from splitbrain.experiments.results.store.summary import StepRecord
 
 PLACE_SETTINGS = ("nodes", "region", "isolate", "between")  # the settings of faults that a scenario's place fills in
 _TIMES = tuple(name for name in Step.__struct_fields__ if name.endswith("_ns"))
@@ -30,34 +26,6 @@ def has_equal_faults(matched: Matched) -> bool:
     return all(_comparable_steps(a.plan, b.plan) == _comparable_steps(b.plan, a.plan) for a, b in partners(matched))
 
 
-def spared_steps(runs: Sequence[StoredRun], others: Sequence[StoredRun]) -> list[StepRecord]:
-    """The steps that some runs were *spared*: they left them untested, and more often than the others did.
-
-    A step is untested if its fault was not injected, or in vain. Missing injections count by fault and per run: 2 in
-    2 runs are more than 3 in 4 runs.
-    """
-    missing, missing_in_others = _missing_injections(runs), _missing_injections(others)
-    spared = []
-    for step in _untested(runs):
-        if missing[step.fault] * len(others) > missing_in_others[step.fault] * len(runs):
-            spared.append(step)
-    return spared
-
-
-def _untested(runs: Sequence[StoredRun]) -> Iterator[StepRecord]:
-    for run in runs:
-        if run.summary:
-            yield from run.summary.untested_steps
-
-
-def _missing_injections(runs: Sequence[StoredRun]) -> Counter[str]:
-    """By fault, the injections that are missing. A step that was injected in vain counts once."""
-    counts: Counter[str] = Counter()
-    for step in _untested(runs):
-        counts[step.fault] += max(1, step.written - step.injected)
-    return counts
-
-
 def has_unequal_times(matched: Matched) -> bool:
     """Whether a scenario's faults have other times on each side. Without scenarios, that is what the user compares."""
     for run, partner in partners(matched):
@@ -65,32 +33,6 @@ def has_unequal_times(matched: Matched) -> bool:
         if scenario and other and scenario.name == other.name and _times(run.plan) != _times(partner.plan):
             return True
     return False
-
-
-def without_whole_runs(part: Comparison, letters: Collection[str]) -> Comparison:
-    """The part in which the metrics and expectations of the sides with these letters don't enter the verdict.
-
-    They describe whole runs, and can't be cut to the shorter fault. Checks still count, and so do anomalies that only
-    one side has.
-    """
-    metrics = []
-    for row in part.metrics:
-        keeps_vote = row.of not in letters or (metric_definition(row.name).is_anomaly and not _occurs_on_both(row))
-        metrics.append(row if keeps_vote else replace(row, votes=False))
-    anomalies = []
-    for anomaly, row in part.anomalies:
-        keeps_vote = row.of not in letters or not _occurs_on_both(row)
-        anomalies.append(AnomalyRow(anomaly, row if keeps_vote else replace(row, votes=False)))
-    judged = []
-    for result in part.judged:
-        is_in_doubt = result.of in letters and result.kind == "expect" and result.word in CHANGES
-        judged.append(replace(result, word="unknown", note="may be due to unequal faults") if is_in_doubt else result)
-    return replace(part, metrics=tuple(metrics), anomalies=tuple(anomalies), judged=tuple(judged))
-
-
-def _occurs_on_both(row: MetricRow) -> bool:
-    """Whether a metric is above 0 in some run of each side."""
-    return all(spread and spread.high for spread in (row.spread_a, row.spread_b))
 
 
 def partners(matched: Matched) -> Iterator[tuple[StoredRun, StoredRun]]:
@@ -115,16 +57,13 @@ def _times(plan: Plan) -> list[int | None]:
     return times_ns
 
 
-class _BareStep(NamedTuple):
-    """A step without its name and its inner steps, which `every_step` lists by themselves."""
+def _comparable_steps(plan: Plan, partner: Plan) -> list[tuple[Step, list[int]]]:
+    """A plan's steps, without what may differ from a partner that has the same faults.
 
-    step: Step
-    inner_counts: tuple[int, int, int]  # of its `sequence`, `together` and `one_of`
-
-
-def _comparable_steps(plan: Plan, partner: Plan) -> list[_BareStep]:
-    """A plan's steps, without what may differ from a partner that has the same faults."""
-    ignored = PLACE_SETTINGS if _has_place(plan) or _has_place(partner) else ()
+    Each has only the numbers of its inner steps, which `every_step` lists by themselves.
+    """
+    has_place = any(scenario and scenario.place for scenario in (plan.scenario, partner.scenario))
+    ignored = PLACE_SETTINGS if has_place else ()
     servers = min(len(plan.cluster.regions), len(partner.cluster.regions))  # `max_affected: all` is stored as a number
     bare_steps = []
     for step in every_step(plan.chaos):
@@ -133,12 +72,8 @@ def _comparable_steps(plan: Plan, partner: Plan) -> list[_BareStep]:
         bare = replace(
             step, settings=settings, max_affected=max_affected, label="", key="", sequence=(), together=(), one_of=()
         )
-        bare_steps.append(_BareStep(bare, (len(step.sequence), len(step.together), len(step.one_of))))
+        bare_steps.append((bare, [len(step.sequence), len(step.together), len(step.one_of)]))
     return bare_steps
-
-
-def _has_place(plan: Plan) -> bool:
-    return bool(plan.scenario and plan.scenario.place)
 
 
 def _settings(step: Step) -> Mapping[str, Any]:

@@ -11,11 +11,11 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer import user_findings
 from splitbrain.experiments.compare.answer.clients import _are_alike
 from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.answer.findings import _unearned_words
 from splitbrain.experiments.compare.answer.minority import Minority, minority_of
 from splitbrain.experiments.compare.answer.more_seeds import Options, command_for_more_seeds
 from splitbrain.experiments.compare.answer.notes import _differ_in_times
 from splitbrain.experiments.compare.answer.outcome import _earned
+from splitbrain.experiments.compare.answer.spared import unearned_words
 from splitbrain.experiments.compare.comparison import Spared
 from splitbrain.experiments.compare.metrics.estimate import Values
 from splitbrain.experiments.compare.sides.pairing import Matched
@@ -87,7 +87,7 @@ def test_two_of_five_seeds_are_a_minority():
 
 @pytest.mark.parametrize(("of", "spared", "words"), [("b", "b", {"better"}), ("b", "a", {"worse"}), ("c", "a", set())])
 def test_a_change_in_favour_of_a_spared_side_is_unearned(of, spared, words):
-    assert _unearned_words(SimpleNamespace(spared=[Spared(of, spared, step=None)]), "b") == words
+    assert unearned_words(SimpleNamespace(spared=[Spared(of, spared, step=None)]), "b") == words
 
 
 @pytest.mark.parametrize(

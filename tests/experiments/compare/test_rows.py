@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.compared_runs import compared, side, stored
 
+from splitbrain.compat.compare import headline
 from splitbrain.experiments.compare import Runs, compare_sides, words
-from splitbrain.experiments.compare.answer.verdict import headline
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.define.plan import WorkloadPlan
 from splitbrain.experiments.text.bad_request import BadRequest

@@ -9,10 +9,11 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gaps import unequal_faults, unmeasured_faults
 from splitbrain.experiments.compare.answer.outcome import verdict_in
+from splitbrain.experiments.compare.answer.spared import spared_steps
 from splitbrain.experiments.compare.comparison import Spared
 from splitbrain.experiments.compare.sides.pairing import Matched
-from splitbrain.experiments.compare.users.cut_tables import cut_to_equal_faults
-from splitbrain.experiments.compare.users.faults import has_equal_faults, spared_steps, without_whole_runs
+from splitbrain.experiments.compare.users.cut_tables import cut_to_equal_faults, without_whole_runs
+from splitbrain.experiments.compare.users.faults import has_equal_faults
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan

@@ -4,11 +4,12 @@ import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import compared, side
 
+from splitbrain.compat.compare import headline
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.outcome import SideVerdict
-from splitbrain.experiments.compare.answer.verdict import headline, in_words, result, verdict_sentences
+from splitbrain.experiments.compare.answer.verdict import in_words, result, verdict_sentences
 from splitbrain.experiments.compare.comparison import UnknownChange
 from splitbrain.experiments.compare.users.user_changes import Certainty
 

@@ -4,8 +4,8 @@ import pytest
 import scipy
 from support.stores.compared_runs import stored
 
+from splitbrain.compat.compare import headline
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer.verdict import headline
 
 
 class TestVerdicts:
