@@ -41,14 +41,10 @@ def clause(finding: Finding, letter: str) -> str:
     if finding.in_runs:
         text += f", {finding.in_runs}"
 
-    remarks = []
-    if finding.point:
-        remarks.append(finding.point)
+    remarks = [finding.point] if finding.point else []
     if finding.users and finding.has_others and finding.word == "worse":
         remarks.append("others are affected too")
-    if remarks:
-        text += f" ({'; '.join(remarks)})"
-    return text
+    return f"{text} ({'; '.join(remarks)})" if remarks else text
 
 
 def _clause_on_check(finding: Finding) -> str:

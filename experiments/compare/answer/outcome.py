@@ -159,6 +159,8 @@ def verdict_in(
     voting_rows = _voting_rows(parts, letter)
     # A row that `looks` changed has a probable finding already.
     undecided_rows = [titled for titled in voting_rows if titled.row.word in UNDECIDED and not titled.row.looks]
+    undecided = [OpenQuestion(OF_USERS)] if any(lacks_seeds(part, letter) for part in parts) else []
+    undecided += [OpenQuestion(title, row.name) for row, title in undecided_rows]
     unknown = [change for part in parts for change in part.due_to_lag if change.of == letter]
     not_tested = tuple(clauses_on_spared_steps(parts, letter))
     return SideVerdict(
@@ -167,7 +169,7 @@ def verdict_in(
         baseline=comparison.title(BASELINE),
         findings=_earned(findings),
         not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *_clauses_on_unknowns(parts, letter, voting_rows)),
-        undecided=_undecided(parts, letter, undecided_rows),
+        undecided=tuple(dict.fromkeys(undecided)),
         may_be_worse=titles_that_may_be_worse(parts, letter, undecided_rows),
         seeds=fewest_seeds(comparison, letter),
         is_identical=_metric_words(parts, letter) == {"identical"},
@@ -200,15 +202,6 @@ def _earned(findings: Sequence[Finding]) -> tuple[Finding, ...]:
             if finding.is_unearned and finding.word == "worse":
                 earned.append(finding._replace(certainty=Certainty.POSSIBLE))
     return tuple(earned)
-
-
-def _undecided(parts: Sequence[Comparison], letter: str, rows: Sequence[TitledRow]) -> tuple[OpenQuestion, ...]:
-    """What the users saw, if the seeds can't decide that, and then the metrics of these undecided rows."""
-    undecided = []
-    if any(lacks_seeds(part, letter) for part in parts):
-        undecided.append(OpenQuestion(OF_USERS))
-    undecided += [OpenQuestion(title, row.name) for row, title in rows]
-    return tuple(dict.fromkeys(undecided))
 
 
 def _metric_words(parts: Sequence[Comparison], letter: str) -> set[str]:

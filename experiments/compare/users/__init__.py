@@ -14,11 +14,11 @@ Terms
 The table of users
     measures.py       what is judged, and the levels in which changes are compared
     periods.py        the times that all runs share
-    cell_values.py    a cell, and its value in one run (final_outages.py, answered_latency.py: some have own rules)
+    cell_values.py    a cell, and its value in one run (answered_latency.py: the latency of only the answers)
     cells.py          the cells of all sides
     stored_tables.py  reads a run's table from its evidence
     lateness.py       one limit for a late answer on all sides
-    faults.py         finds unequal faults (cut_tables.py: cuts them to one length)
+    faults.py         finds unequal faults (cut_tables.py: compares only the time in which they agree)
 
 The tests
     user_tests.py     tests all sides (user_changes.py: the results; kept_tests.py: as the store's cache keeps them)
@@ -26,8 +26,7 @@ The tests
     samples.py        the cells that are tested, with a value for each seed
     least_changes.py  whether a change is large enough to matter
     certainty.py      whether it is sure, probable or possible (noise.py: the chance that noise made it)
-    one_sided_cells.py  the same for a harm that only one side has
     machine_lag.py    counts only the changes that are there with and without the lag of a busy machine
-    new_harms.py      a harm that only one side has
+    new_harms.py      a kind of harm that only one side has (one_sided_cells.py: the certainty of such a cell)
     sections.py       arranges the cells for display (crowds.py: who shares a row; cell_metrics.py: for the JSON)
 """

@@ -1,6 +1,6 @@
 """The changed cells of the table of users in the form of metrics, for the key `cells` of the JSON."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from math import inf
 from operator import itemgetter
 from typing import Literal
@@ -20,7 +20,7 @@ from splitbrain.experiments.results.store import StoredRun
 
 def cell_rows(
     cells: Cells, changes: Mapping[str, Mapping[Cell, CellChange]], matched: Mapping[str, Matched]
-) -> Iterator[MetricRow]:
+) -> list[MetricRow]:
     """A row for each change, the largest first. `changes` and `matched` are by the letter of the side."""
     sized_rows = []
     for letter, side_changes in changes.items():
@@ -28,8 +28,7 @@ def cell_rows(
             if cell.measure is not FAILOVER:  # it is about the cluster, and not about users
                 row = _cell_row(cells, letter, cell, change, pair=matched[letter].for_performance())
                 sized_rows.append((abs(change.levels), row))
-    for _, row in sorted(sized_rows, key=itemgetter(0), reverse=True):
-        yield row
+    return [row for _, row in sorted(sized_rows, key=itemgetter(0), reverse=True)]
 
 
 def _cell_row(cells: Cells, letter: str, cell: Cell, change: CellChange, *, pair: Matched) -> MetricRow:

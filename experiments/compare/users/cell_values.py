@@ -5,6 +5,7 @@ groups of users. A *delivery* is a message that reaches a consumer; no client wa
 """
 
 from collections import Counter
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import product
 from math import inf
@@ -12,7 +13,6 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.users import measures
 from splitbrain.experiments.compare.users.answered_latency import answered_ms
-from splitbrain.experiments.compare.users.final_outages import final_outage_ms, has_long_recovered
 from splitbrain.experiments.compare.users.measures import Measure
 from splitbrain.experiments.compare.users.periods import Period
 from splitbrain.experiments.measure.recording.span import Span
@@ -20,6 +20,11 @@ from splitbrain.experiments.measure.users.requests import Group, Requests, merge
 from splitbrain.experiments.measure.users.table import Table, WindowCell
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import DELIVERY
+
+# The limits of an outage that lasts until the run ends.
+LONG_NS = 2_000_000_000  # a shorter outage at the end may only be a slightly later recovery
+LEAST_UNANSWERED = 3  # in an open loop; fewer may be lost by chance
+MOST_DOWN = 0.1  # the share of downtime that users who have recovered may still have
 
 
 class UserGroup(NamedTuple):
@@ -140,6 +145,28 @@ class RunValues:
             for begin_ms, end_ms in outage.spans_ms:
                 ns_by_reason[outage.kind, outage.service] += compared.cut(round(begin_ms * 1e6), round(end_ms * 1e6))
         return max(ns_by_reason.values(), default=0) / 1e6
+
+
+def final_outage_ms(table: Table, groups: Sequence[Group], span: Span) -> float:
+    """For how long some users of one workload had been waiting in vain when a span ended; 0 if less than LONG_NS."""
+    requests = merged([table.requests[group] for group in groups]).due_in(Span(0, span.end_ns))
+    # An answer after the end shows nothing, since all faults are healed by then.
+    is_answered = requests.answered & (requests.ended_ns <= span.end_ns)
+    last_answer_ns = int(requests.ended_ns[is_answered].max(initial=span.begin_ns))
+    unanswered = requests.where(requests.ended_ns > last_answer_ns)
+    # A closed loop sends nothing more while it waits, so one unanswered request is enough.
+    least = 1 if groups[0].workload in table.closed_loops else LEAST_UNANSWERED
+    if unanswered.sizes.sum() < least:
+        return 0.0
+    begin_ns = max(last_answer_ns, int(unanswered.due_ns[0]))
+    end_ns = min(span.end_ns, int(unanswered.ended_ns.max()))
+    return (end_ns - begin_ns) / 1e6 if end_ns - begin_ns >= LONG_NS else 0.0
+
+
+def has_long_recovered(table: Table, groups: Collection[Group], span: Span) -> bool:
+    """Whether some users were served in the last LONG_NS of a span, but for the share MOST_DOWN of that time."""
+    downtime_ms = table.downtime_ms(groups, Span(span.end_ns - LONG_NS, span.end_ns)) or 0
+    return downtime_ms <= MOST_DOWN * LONG_NS / 1e6
 
 
 def _value_from_totals(measure: Measure, totals: WindowCell) -> float | None:

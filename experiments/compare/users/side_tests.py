@@ -8,7 +8,6 @@ joined windows are few, and are corrected apart from the others, so that many fa
 from collections.abc import Iterator, Mapping
 from itertools import product
 from statistics import fmean
-from typing import NamedTuple
 
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_values import Cell
@@ -31,15 +30,10 @@ THROUGHOUT_SHARE = 0.8  # a joined change holds throughout if this share of its 
 ENOUGH_SEEDS = 5  # chance moves so many the same way once in 32 times
 
 
-class SideChanges(NamedTuple):
-    """What the tests found for one side."""
-
-    changes: dict[Cell, CellChange]  # each cell has one of the smallest groups
-    undecided: Undecided
-
-
-def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: bool) -> SideChanges:
-    """Test all cells of a side against the baseline. For `pairs` and `is_table` see `CellTests`."""
+def changes_of_side(
+    cells: Cells, matched: Matched, *, pairs: int, is_table: bool
+) -> tuple[dict[Cell, CellChange], Undecided]:
+    """A side's changes, each of a single group, and what stays open. For `pairs` and `is_table` see `CellTests`."""
     samples = samples_of(cells, matched)
     tests = CellTests(samples, cells, matched, pairs=pairs, is_table=is_table)
     # A family has one measure, and either the joined periods (True) or the single windows.
@@ -59,7 +53,7 @@ def changes_of_side(cells: Cells, matched: Matched, *, pairs: int, is_table: boo
         if cell not in changes or _weight(changes[cell]) < _weight(change):
             changes[cell] = change
     changes = {cell: change for cell, change in changes.items() if not _is_contradicted(cell, change, of_means)}
-    return SideChanges(changes, undecided_measures(samples, changes, cells, matched))
+    return changes, undecided_measures(samples, changes, cells, matched)
 
 
 def _weight(change: CellChange) -> tuple[bool, Certainty]:

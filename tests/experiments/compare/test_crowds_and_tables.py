@@ -9,10 +9,9 @@ from support.stores.steady_users import CRASH, READERS, S, steady
 from splitbrain.experiments.compare.metrics.estimate import Values
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users import certainty
-from splitbrain.experiments.compare.users.cell_values import Cell, UserGroup
+from splitbrain.experiments.compare.users.cell_values import Cell, UserGroup, has_long_recovered
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.crowds import alike_crowds
-from splitbrain.experiments.compare.users.final_outages import has_long_recovered
 from splitbrain.experiments.compare.users.machine_lag import Means, is_due_to_lag
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILOVER, MEAN, MEDIAN, SERVED
 from splitbrain.experiments.compare.users.noise import Noise

@@ -6,7 +6,7 @@ from support.stores.steady_users import READERS, steady
 
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.users.final_outages import final_outage_ms
+from splitbrain.experiments.compare.users.cell_values import final_outage_ms
 
 BACK, NEVER_BACK = steady(down_s=(5, 6)), steady(down_s=(5, 20))
 
