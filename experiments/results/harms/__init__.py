@@ -12,6 +12,7 @@ Terms:
 
 Each line imports only those above it. `experiments/results/store/harms.py` has the stored types.
   chance.py      whether two shares of requests differ by more than chance
+  spans.py       arithmetic on times
   causes/        what the cluster lacked at each time, and why each request waited or failed
   losses/        the writes that were lost
   evidence/      all that later stages need of a run's recording

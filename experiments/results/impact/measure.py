@@ -13,8 +13,8 @@ from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import REFUSED, Evidence, Facts
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
-from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union, without
 from splitbrain.experiments.results.harms.main_cause import main_cause, requests_with
+from splitbrain.experiments.results.harms.spans import clipped, length_ns, union, without
 from splitbrain.experiments.results.impact.joining import Joined
 from splitbrain.experiments.results.impact.part import Part
 from splitbrain.experiments.results.impact.throughput import ops_s, overall_ops_s, waited_ns

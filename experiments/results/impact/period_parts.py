@@ -10,7 +10,7 @@ import numpy as np
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import MANY_TESTS
-from splitbrain.experiments.results.harms.evidence.spans import length_ns, without
+from splitbrain.experiments.results.harms.spans import length_ns, without
 from splitbrain.experiments.results.impact.part import (
     OF_OUTAGES,
     Part,

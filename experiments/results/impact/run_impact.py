@@ -14,8 +14,8 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
-from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
+from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.impact.throughput import overall_ops_s
 from splitbrain.experiments.results.periods.requests import requests_as_due
 from splitbrain.experiments.results.periods.usual import first_answer_ns, undisturbed, with_users_of

@@ -10,7 +10,7 @@ import numpy as np
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, UserSet
-from splitbrain.experiments.results.harms.evidence.spans import length_ns
+from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.requests import Requests
 
 

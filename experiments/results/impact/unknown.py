@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Facts, UserSet
-from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union
+from splitbrain.experiments.results.harms.spans import clipped, length_ns, union
 from splitbrain.experiments.results.store.harms import DELIVERY, Harm
 
 LEAST_NS = 500_000_000  # a shorter outage or fault may well harm nobody

@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import Tally, is_beyond_chance, pooled
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
-from splitbrain.experiments.results.harms.evidence.spans import without
+from splitbrain.experiments.results.harms.spans import without
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.timeline import UserGroup

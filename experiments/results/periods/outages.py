@@ -29,7 +29,7 @@ from splitbrain.experiments.results.harms.evidence.evidence import (
     RequestColumns,
     UserSet,
 )
-from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union, without
+from splitbrain.experiments.results.harms.spans import clipped, length_ns, union, without
 
 LEAST_NS, LEAST_REQUESTS = 100 * MS, 5  # an outage lasts so long, and so many mean intervals between requests
 LONG_NS, LONG_REQUESTS = SECOND, 20  # a long pause; only a part of an open loop needs so many requests

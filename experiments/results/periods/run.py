@@ -11,8 +11,8 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, Mask
-from splitbrain.experiments.results.harms.evidence.spans import clipped, length_ns, union
 from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
+from splitbrain.experiments.results.harms.spans import clipped, length_ns, union
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Steps, intervals_of
 from splitbrain.experiments.results.periods.outages import GroupOutage, outages_of
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Requests, measured_requests, requests_as_due

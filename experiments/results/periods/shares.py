@@ -12,7 +12,7 @@ from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, is_beyond_chance
 from splitbrain.experiments.results.harms.evidence.evidence import REFUSED
-from splitbrain.experiments.results.harms.evidence.spans import length_ns
+from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.causes import commonest_error
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.latencies import (

@@ -5,7 +5,7 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
-from splitbrain.experiments.results.harms.evidence.spans import length_ns
+from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.run import Piece, RunPeriod, users_in
 from splitbrain.experiments.results.store.harms import DELIVERY

@@ -10,7 +10,6 @@ evidence.py       its types: the requests, and the facts beside them
 file.py           keeps it in the run's folder
 classes.py        whether each request failed, was refused, stale, slow or fine
 turns.py          the rows of a run's steps, and their turns
-spans.py          arithmetic on times
 gather.py         makes the evidence from a recording
   deliveries.py   messages on their way to a consumer, counted as requests
   replies.py      what HTTP servers answered

@@ -15,7 +15,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
-from splitbrain.experiments.results.harms.evidence.spans import length_ns, union
+from splitbrain.experiments.results.harms.spans import length_ns, union
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import HOST_LAG
 

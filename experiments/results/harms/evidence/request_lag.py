@@ -24,7 +24,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Column, Evidence, RequestColumns
 from splitbrain.experiments.results.harms.evidence.lag_effect import lag_factors, lag_margin_ns, nears_timeout
-from splitbrain.experiments.results.harms.evidence.spans import union, without
+from splitbrain.experiments.results.harms.spans import union, without
 from splitbrain.experiments.results.store.harms import Outage
 from splitbrain.experiments.results.store.lag import WAKE_UPS
 

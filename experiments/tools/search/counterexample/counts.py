@@ -6,8 +6,8 @@ from typing import Literal, NamedTuple
 
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.cells.words import FEW, whom
-from splitbrain.experiments.results.harms.evidence.spans import length_ns
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.impact.slow_limits import Limits, is_slow
 from splitbrain.experiments.results.periods.latencies import slow_from_ns
 from splitbrain.experiments.results.periods.requests import Requests
