@@ -1,8 +1,14 @@
 """Arithmetic on sets of spans."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
+
+Times: TypeAlias = NDArray[np.int64]
 
 
 def length_ns(spans: Iterable[Span]) -> int:
@@ -32,3 +38,19 @@ def without(span: Span, others: Iterable[Span]) -> list[Span]:
     covered = union(other for other in others if other.begin_ns < end_ns and begin_ns < other.end_ns)
     edges_ns = [begin_ns, *(at_ns for other in covered for at_ns in other), end_ns]
     return [part for part in map(Span, edges_ns[::2], edges_ns[1::2]) if part.begin_ns < part.end_ns]
+
+
+def covers(spans: Sequence[Span], times_ns: Times) -> NDArray[np.bool_]:
+    """Which of some times lie in a span. The spans are in order, and don't overlap."""
+    return np.asarray(np.ravel(spans).searchsorted(times_ns, "right") % 2 == 1)
+
+
+def covered_ns(spans: Sequence[Span] | Times, begins_ns: Times, ends_ns: Times) -> NDArray[np.float64]:
+    """For each pair of a beginning and an end, how much of its time lies in spans that are in order and apart."""
+    if not len(spans):
+        return np.zeros(len(begins_ns))
+    edges_ns = np.ravel(spans)
+    steps_ns = np.diff(edges_ns, prepend=0)
+    steps_ns[::2] = 0  # the time before a span's beginning is not covered
+    until_edges_ns = steps_ns.cumsum()  # interpolating gives the covered time until any other moment
+    return np.asarray(np.interp(ends_ns, edges_ns, until_edges_ns) - np.interp(begins_ns, edges_ns, until_edges_ns))

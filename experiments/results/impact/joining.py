@@ -81,4 +81,4 @@ def _rate_ops_s(part: Part) -> float:
     """Of each group of a closed loop. That of an open loop is no level of a harm."""
     if not part.marked.period.run.is_closed(min(part.users)):
         return 1
-    return part.marked.tally.total / len(part.users) * SECOND / max(1, length_ns([part.span]))
+    return part.marked.tally.total / len(part.users) * SECOND / max(1, part.span.length_ns)

@@ -20,7 +20,7 @@ from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, Mask
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
 from splitbrain.experiments.results.impact.part import Part
-from splitbrain.experiments.results.store.harms import Impact, LateTime, SpanMs
+from splitbrain.experiments.results.store.harms import Impact, LateTime
 from splitbrain.experiments.results.store.lag import EXPLAINS, LATE_NS, LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -46,9 +46,9 @@ def late_time_of(facts: Facts, part: Part) -> LateTime | None:
     has_failed = part.slot != "slow"
     if not has_failed and not _are_most(harmed.due, harmed.lag_ns >= LATE_NS):
         return None
-    span = Span(int(harmed.due_ns.min()), min(part.span.end_ns, int((harmed.due_ns + harmed.waits_ns).max())))
+    span = Span(int(harmed.due_ns.min()), min(part.span.end_ns, int(harmed.ended_ns.max())))
     failed = int(harmed.due.sum()) if has_failed else 0
-    return LateTime(span_ms=_in_ms(span), failed=failed, row=facts.row_at(part.felt_ns))
+    return LateTime(span_ms=span.in_ms, failed=failed, row=facts.row_at(part.felt_ns))
 
 
 def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
@@ -90,7 +90,7 @@ def _late_seconds(evidence: Evidence) -> Iterator[LateTime]:
             continue
         is_late = due.is_mostly_lag & (due.lag_ns >= LATE_NS)
         if _are_most(due.sizes, is_late):
-            yield LateTime(span_ms=_in_ms(second), row=facts.row_at((second.begin_ns + second.end_ns) // 2))
+            yield LateTime(span_ms=second.in_ms, row=facts.row_at((second.begin_ns + second.end_ns) // 2))
 
 
 def without_lag(evidence: Evidence) -> Evidence:
@@ -109,7 +109,3 @@ def without_lag(evidence: Evidence) -> Evidence:
 def _are_most(sizes: Column, is_chosen: Mask) -> bool:
     """Whether at least half of some requests are chosen."""
     return bool(sizes[is_chosen].sum() >= EXPLAINS * sizes.sum())
-
-
-def _in_ms(span: Span) -> SpanMs:
-    return span.begin_ns / 1e6, span.end_ns / 1e6

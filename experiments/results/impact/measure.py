@@ -14,10 +14,10 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import REFUSED, Evidence, Facts
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
 from splitbrain.experiments.results.harms.main_cause import main_cause, requests_with
-from splitbrain.experiments.results.harms.spans import clipped, length_ns, union, without
+from splitbrain.experiments.results.harms.spans import clipped, covered_ns, length_ns, union, without
 from splitbrain.experiments.results.impact.joining import Joined
 from splitbrain.experiments.results.impact.part import Part
-from splitbrain.experiments.results.impact.throughput import ops_s, overall_ops_s, waited_ns
+from splitbrain.experiments.results.impact.throughput import ops_s, overall_ops_s
 from splitbrain.experiments.results.periods.causes import (
     commonest_error,
     commonest_reply,
@@ -51,7 +51,7 @@ def harm_of(run: CountedRun, joined: Joined, usual: Evidence, *, within: Span) -
         users=tuple(sorted(first.users)),
         share=count / max(1, count, int(total)),
         length_ms=length_ns(spans) / 1e6,
-        spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in spans),
+        spans_ms=tuple(span.in_ms for span in spans),
         cause=None,
         cause_share=float(1),  # msgspec leaves out only the default's own object, and released JSON has this key
         fault=facts.fault_before(first.felt_ns) if row else "",
@@ -74,7 +74,7 @@ def harm_of(run: CountedRun, joined: Joined, usual: Evidence, *, within: Span) -
         waiting = harmed if count else requests.where(~period.covers(requests.due_ns))
         harm = replace(
             harm,
-            share=waited_ns(waiting, spans) / max(1, waited_ns(requests, spans)),
+            share=_waited_ns(waiting, spans) / max(1, _waited_ns(requests, spans)),
             throughput_ops_s=ops_s(run.evidence, users, spans),
             usual_throughput_ops_s=overall_ops_s(usual, users) if row else None,
         )
@@ -93,6 +93,11 @@ def harm_of(run: CountedRun, joined: Joined, usual: Evidence, *, within: Span) -
     return harm
 
 
+def _waited_ns(requests: Requests, spans: Sequence[Span]) -> float:
+    """How long some requests waited within some spans, all together."""
+    return float(covered_ns(spans, requests.due_ns, requests.ended_ns) @ requests.due)
+
+
 def _fills(spans: Sequence[Span], times: Sequence[Span]) -> bool:
     """Whether there is one time, and the spans are hardly shorter or longer."""
     if len(times) != 1:
@@ -105,9 +110,9 @@ def _lasts_to_end(run: CountedRun, last: Part, requests: Requests) -> bool:
     """Whether the run ended before a recovery showed. As in a cell, a share must still show in the run's ending."""
     end_ns = run.facts.span.end_ns
     if last.is_total:
-        arrivals_ns = (requests.due_ns + requests.waits_ns)[requests.failed == 0]
+        arrivals_ns = requests.ended_ns[requests.failed == 0]
         is_answered = ((last.span.end_ns <= arrivals_ns) & (arrivals_ns < end_ns)).any()
-        return not is_answered and length_ns([last.span]) >= NEARLY_ALL * (end_ns - last.span.begin_ns)
+        return not is_answered and last.span.length_ns >= NEARLY_ALL * (end_ns - last.span.begin_ns)
     # Only a later read shows that a missing write is back, and a closed loop sends nothing while it waits.
     if last.slot == "stale" and not len(requests.during(Span(last.span.end_ns, end_ns)).due):
         return True

@@ -10,7 +10,7 @@ import numpy as np
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import MANY_TESTS
-from splitbrain.experiments.results.harms.spans import length_ns, without
+from splitbrain.experiments.results.harms.spans import without
 from splitbrain.experiments.results.impact.part import (
     OF_OUTAGES,
     Part,
@@ -21,10 +21,7 @@ from splitbrain.experiments.results.impact.part import (
 )
 from splitbrain.experiments.results.impact.slow_limits import Limits, is_slow, slow_limits_ns
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
-from splitbrain.experiments.results.periods.latencies import (
-    calls_of,
-    regions_of,
-)
+from splitbrain.experiments.results.periods.latencies import calls_of, regions_of
 from splitbrain.experiments.results.periods.marks import Kind, Marked, Users, alike_sets
 from splitbrain.experiments.results.periods.rates import LEAST_SLICE_NS, low_time
 from splitbrain.experiments.results.periods.requests import Requests
@@ -145,7 +142,7 @@ def _hung_clients(period: RunPeriod, workload: Users, low_times: list[Span], par
     no_requests = marked_of("slow", period, hung.during(Span(0, 0)), {})
     for low in low_times:
         for begin_ns, end_ns in without(low, covered):
-            ends_ns = (hung.due_ns + hung.waits_ns)[hung.due_ns <= begin_ns]
+            ends_ns = hung.ended_ns[hung.due_ns <= begin_ns]
             span = Span(begin_ns, min(end_ns, int(ends_ns.max(initial=0))))
-            if length_ns([span]) >= LEAST_SLICE_NS:
+            if span.length_ns >= LEAST_SLICE_NS:
                 yield Part("slow", workload, span, _after_changes_ns(period, span), no_requests, {})

@@ -15,7 +15,6 @@ from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.impact.throughput import overall_ops_s
 from splitbrain.experiments.results.periods.requests import requests_as_due
 from splitbrain.experiments.results.periods.usual import first_answer_ns, undisturbed, with_users_of
@@ -42,7 +41,7 @@ def impact_of(plan: Plan, evidence: Evidence, calm: Calm | None = None) -> Impac
     usual = undisturbed(with_users_of(evidence.facts, calm.evidence) if calm else evidence)
 
     impact = Impact()
-    if length_ns([evidence.facts.span]) > 0 and (calm or evidence.facts.faults or _has_harmed_request(evidence)):
+    if evidence.facts.span.length_ns > 0 and (calm or evidence.facts.faults or _has_harmed_request(evidence)):
         from splitbrain.experiments.results.impact.request_harms import harms_of_requests  # lazy: a plain run has none
 
         impact = harms_of_requests(plan, evidence, usual, calm.evidence if calm else None)

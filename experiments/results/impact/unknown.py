@@ -4,7 +4,7 @@ If a workload sent only two requests while a fault lasted, and both were answere
 gets an *unknown harm* instead: a `Harm` with `is_unknown`, and without a share.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
@@ -55,10 +55,10 @@ def _unknown_harm(facts: Facts, users: UserSet, time: _RiskyTime) -> Harm:
         users=facts.groups(users),
         share=None,
         length_ms=length_ns(time.spans) / 1e6,
-        spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in time.spans),
+        spans_ms=tuple(span.in_ms for span in time.spans),
         cause=None,
         fault=time.fault,
-        row=facts.turns.at(time.spans[0].begin_ns + SLACK_NS).row,
+        row=facts.turns.row_at(time.spans[0].begin_ns + SLACK_NS),
         is_unknown=True,
     )
 
@@ -66,12 +66,11 @@ def _unknown_harm(facts: Facts, users: UserSet, time: _RiskyTime) -> Harm:
 def _risky_times(facts: Facts) -> Iterator[_RiskyTime]:
     """Each outage of the cluster, and then the time of all faults together, within the measured time."""
 
-    def measured(spans: Sequence[Span]) -> list[Span]:
+    def measured(spans: Iterable[Span]) -> list[Span]:
         return union(clipped(span, facts.span) for span in spans)
 
     for outage in facts.outages:
-        spans = [Span(round(begin_ms * 1e6), round(end_ms * 1e6)) for begin_ms, end_ms in outage.spans_ms]
-        yield _RiskyTime(outage.fault, measured(spans), LEAST_IN_OUTAGE)
+        yield _RiskyTime(outage.fault, measured(map(Span.from_ms, outage.spans_ms)), LEAST_IN_OUTAGE)
     if lasting := [fault for fault in facts.faults if facts.span.cut(*fault.span)]:
         yield _RiskyTime(lasting[0].step, measured([fault.span for fault in lasting]), LEAST_IN_FAULTS)
 
@@ -88,7 +87,7 @@ def _leaves_to_others(facts: Facts, workload: str, time: _RiskyTime) -> bool:
 
 def _is_unknown(evidence: Evidence, usual: Evidence, users: UserSet, time: _RiskyTime) -> bool:
     """Whether some users sent too little in a time, or sent nothing without faults to compare it with."""
-    if not len(usual.requests.of(users)) and length_ns(time.spans) > MOST_DISTURBED * length_ns([evidence.facts.span]):
+    if not len(usual.requests.of(users)) and length_ns(time.spans) > MOST_DISTURBED * evidence.facts.span.length_ns:
         return True
     sent = sum(evidence.requests.sizes[evidence.requests.of(users, span)].sum() for span in time.spans)
     # A closed loop always has requests waiting. If it sends few, it is slow, and its parts show that.

@@ -160,7 +160,7 @@ def _outages_in(period: RunPeriod) -> Iterator[Outage]:
         yield replace(
             last,
             length_ms=length_ms,
-            spans_ms=tuple((span.begin_ns / 1e6, span.end_ns / 1e6) for span in spans),
+            spans_ms=tuple(span.in_ms for span in spans),
             is_failover=last.is_failover and is_whole,
             lasts_to_end=last.lasts_to_end and period.is_last,
         )

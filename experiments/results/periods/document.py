@@ -24,7 +24,7 @@ def period_records(run: Run) -> list[dict[str, Any]]:
     for steps, spans in counted.spans_by_steps().items():
         period = RunPeriod(counted, spans)
         record = {
-            "spans_ms": [[span.begin_ns / 1e6, span.end_ns / 1e6] for span in spans],
+            "spans_ms": [list(span.in_ms) for span in spans],
             "in_force": _step_records(steps.in_force),
             "begun": _step_records(steps.begun),
             "healed": _step_records(steps.healed),

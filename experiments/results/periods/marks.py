@@ -63,7 +63,7 @@ class Marked(NamedTuple):
             return self
         usual_p50_ns = max((wait.p50_ns for wait in run.usual.waits.values()), default=0)
         has_stall = slow.waits_ns.max() >= max(STALL_NS, STALL_MEDIANS * usual_p50_ns)
-        is_one_queue = (slow.due_ns + slow.waits_ns).max() - slow.due_ns.min() < STALL_NS
+        is_one_queue = slow.ended_ns.max() - slow.due_ns.min() < STALL_NS
 
         tally = self.tally
         tallies = [tally, *(self.of([group]).tally for group in run.users)]

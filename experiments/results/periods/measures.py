@@ -97,7 +97,7 @@ def _measured(period: RunPeriod, group: UserGroup) -> _Group:
 def _short_outages_ms(period: RunPeriod, group: UserGroup) -> float:
     """Each counts where its middle lies, since it begins with the last answer, which may come before its fault."""
     run = period.run
-    short = (outage for outage in run.all_outages if length_ns([outage.span]) < LEAST_STATED_NS)
+    short = (outage for outage in run.all_outages if outage.span.length_ns < LEAST_STATED_NS)
     spans = [outage.span for outage in short if run.facts.users[outage.group] == group]
     middles_ns = np.array([(span.begin_ns + span.end_ns) // 2 for span in spans], np.int64)
     return length_ns(list(compress(spans, period.covers(middles_ns)))) / 1e6

@@ -149,10 +149,10 @@ class _Arrivals:
         begun = bisect_left(self.outages, middle_ns, key=lambda outage: outage.begin_ns)
         if not begun or self.outages[begun - 1].end_ns <= middle_ns:
             return False
-        return length_ns([span]) < ALIKE * length_ns([self.outages[begun - 1]])
+        return span.length_ns < ALIKE * self.outages[begun - 1].length_ns
 
     def holds_any(self, pause: Span) -> bool:
-        return _count_held(self._requests.where(self._waiting_in(pause)), length_ns([pause])) > 0
+        return _count_held(self._requests.where(self._waiting_in(pause)), pause.length_ns) > 0
 
     def exceeds(self, outage: Span, known: Mapping[int, Sequence[Span]]) -> bool:
         """Whether one of their outages is clearly more than the known ones of their groups."""
@@ -176,7 +176,7 @@ class _Arrivals:
         for index in np.flatnonzero(ends_ns - begins_ns >= least_ns):
             gap = Span(int(begins_ns[index]), int(ends_ns[index]))
             pauses = (clipped(busy, gap) for busy in self._busy_times(gap))
-            yield from (pause for pause in pauses if length_ns([pause]) >= least_ns)
+            yield from (pause for pause in pauses if pause.length_ns >= least_ns)
 
     def _busy_times(self, gap: Span) -> Iterator[Span]:
         """The times in which requests were waiting. Each ends where a few further ones would have been due."""
@@ -200,7 +200,7 @@ class _Arrivals:
         return self._requests.where(slice(first, first + SIDE))
 
     def _is_outage(self, pause: Span) -> bool:
-        pause_ns = length_ns([pause])
+        pause_ns = pause.length_ns
         before, inside = self._before_and_inside(pause)
         sides = before, self._after(pause)
         has_slow_side = any(_mostly_take(side, pause_ns / 2) for side in sides)

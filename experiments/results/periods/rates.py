@@ -48,7 +48,7 @@ class _Arrivals(NamedTuple):
         return int(self.counts[(span.begin_ns <= self.times_ns) & (self.times_ns < span.end_ns)].sum())
 
     def ops_s(self, span: Span) -> float:
-        return _ops_s(self.count_in(span), length_ns([span]))
+        return _ops_s(self.count_in(span), span.length_ns)
 
 
 def rates_in(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> list[Rate]:
@@ -71,7 +71,7 @@ def throughputs_in(period: RunPeriod) -> dict[str, Throughput]:
         arrivals = _arrivals(period, [group for group in closed if group.workload == workload])
         slices_ops_s = []
         for span in period.spans:
-            edges_ns = np.linspace(*span, max(1, round(length_ns([span]) / SECOND)) + 1).astype(np.int64)
+            edges_ns = np.linspace(*span, max(1, round(span.length_ns / SECOND)) + 1).astype(np.int64)
             counts, _ = np.histogram(arrivals.times_ns + 0.5, edges_ns, weights=arrivals.counts)  # none is on an edge
             slices_ops_s += (counts * SECOND / np.diff(edges_ns)).tolist()
         answers = arrivals.counts[period.covers(arrivals.times_ns)].sum()
@@ -109,10 +109,10 @@ def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: boo
     if len(period.spans) == 1 and length_ns(low_slices) > unanswered_ns + 2 * len(outages) * slice_ns:
         dip = Span(low_slices[0].begin_ns, low_slices[-1].end_ns)
         dip_ops_s = arrivals.ops_s(dip)
-        other_ops_s = _ops_s(answers - arrivals.count_in(dip), period.length_ns - length_ns([dip]))
+        other_ops_s = _ops_s(answers - arrivals.count_in(dip), period.length_ns - dip.length_ns)
         if dip_ops_s < LOW * other_ops_s:
             lasts_to_end = dip.end_ns >= period.run.facts.span.end_ns
-            return Rate(whole.workload, dip_ops_s, length_ns([dip]) / 1e6, lasts_to_end, dip)
+            return Rate(whole.workload, dip_ops_s, dip.length_ns / 1e6, lasts_to_end, dip)
     answered_ns = period.length_ns - unanswered_ns
     change_ops_s = _ops_s(answers, answered_ns) - usual_ops_s
     if abs(change_ops_s) < CHANGED * usual_ops_s or answered_ns < slice_ns:
@@ -147,7 +147,7 @@ def _ops_s(answers: int, during_ns: int) -> float:
 
 def _low_slices(span: Span, arrivals: _Arrivals, *, slice_ns: float, usual_ops_s: float) -> list[Span]:
     """In order of time. A span that is shorter than one slice has none."""
-    edges_ns = np.linspace(*span, int(length_ns([span]) / slice_ns) + 1).astype(np.int64)
+    edges_ns = np.linspace(*span, int(span.length_ns / slice_ns) + 1).astype(np.int64)
     if len(edges_ns) < 2:
         return []
     counts, _ = np.histogram(arrivals.times_ns, edges_ns, weights=arrivals.counts)

@@ -52,6 +52,10 @@ class Requests(NamedTuple):
         return self.where(self.is_during(span))
 
     @property
+    def ended_ns(self) -> Column:
+        return self.due_ns + self.waits_ns
+
+    @property
     def answers(self) -> "Requests":
         return self.where(self.answered > 0)
 

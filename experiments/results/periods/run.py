@@ -67,7 +67,7 @@ class CountedRun:
     @cached_property
     def outages(self) -> list[GroupOutage]:
         """Those that are long enough to be stated."""
-        return [outage for outage in self.all_outages if length_ns([outage.span]) >= self.least_outage_ns]
+        return [outage for outage in self.all_outages if outage.span.length_ns >= self.least_outage_ns]
 
     @cached_property
     def outage_edges_ns(self) -> Column:
@@ -112,7 +112,7 @@ class CountedRun:
     def ending(self) -> Span:
         """The last quarter of the last interval. A harm lasts *to the end* only if it still shows in this time."""
         last = self.intervals[-1].span
-        return Span(last.end_ns - length_ns([last]) // 4, last.end_ns)
+        return Span(last.end_ns - last.length_ns // 4, last.end_ns)
 
     def is_of(self, users: Collection[UserGroup], groups: Column) -> Mask:
         """Which of some indexes into `Facts.users` stand for these users."""
@@ -140,7 +140,7 @@ def counted_run(run: Run, read_calm: Callable[[], Evidence | None] | None = None
     if run.summary.impact is None:
         return None
     evidence = _evidence_of(run.summary)
-    if length_ns([evidence.facts.span]) <= 0:
+    if evidence.facts.span.length_ns <= 0:
         return None
     counted = CountedRun(run.plan, evidence.facts, partial(_evidence_of, run.summary), read_calm, run.summary)
     counted.evidence = evidence
@@ -182,7 +182,7 @@ class Piece(NamedTuple):
 
     @property
     def length_ns(self) -> int:
-        return length_ns([self.span])
+        return self.span.length_ns
 
 
 class RunPeriod:
@@ -225,7 +225,7 @@ class RunPeriod:
     @cached_property
     def stated_pieces(self) -> list[Piece]:
         """An outage begins with the last answer, and so may reach a little into the periods beside its own."""
-        long_enough = (piece for piece in self.pieces if length_ns([piece.whole]) >= LEAST_STATED_NS)
+        long_enough = (piece for piece in self.pieces if piece.whole.length_ns >= LEAST_STATED_NS)
         return [piece for piece in long_enough if piece.length_ns >= TOGETHER_NS]
 
     def parts_of(self, span: Span) -> list[Span]:
@@ -236,9 +236,9 @@ class RunPeriod:
 
     def main_parts_of(self, span_ms: SpanMs) -> list[Span]:
         """The `parts_of` a span, without those that only reach a little into the period."""
-        whole = Span(*(round(at_ms * 1e6) for at_ms in span_ms))
-        least_ns = min(TOGETHER_NS, length_ns([whole]) / 2)
-        return [part for part in self.parts_of(whole) if length_ns([part]) >= least_ns]
+        whole = Span.from_ms(span_ms)
+        least_ns = min(TOGETHER_NS, whole.length_ns / 2)
+        return [part for part in self.parts_of(whole) if part.length_ns >= least_ns]
 
     @cached_property
     def beside_outages(self) -> Requests:

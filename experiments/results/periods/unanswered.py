@@ -5,7 +5,6 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.run import Piece, RunPeriod, users_in
 from splitbrain.experiments.results.store.harms import DELIVERY
@@ -177,7 +176,7 @@ def _summed(period: RunPeriod, pieces_by_group: Sequence[list[Piece]]) -> Unansw
     has_several = len(last_pieces if began_earlier else pieces) > len(pieces_by_group)
     requests = period.requests.where(period.is_in(pieces))
     longest_wait_ns = int(requests.answers.waits_ns.max(initial=0))
-    longest_outage_ns = max(length_ns([piece.whole]) for piece in pieces)
+    longest_outage_ns = max(piece.whole.length_ns for piece in pieces)
     return Unanswered(
         users=frozenset(piece.group for piece in pieces),
         lengths=_lengths(lengths_ns),

@@ -33,7 +33,7 @@ def turns_of(*steps):
 
 
 def begins(turns):
-    return [(turn.row, turn.span.begin_ns / MS) for turn in turns.all]
+    return [(turn.row, turn.begin_ns / MS) for turn in turns.all]
 
 
 def labels(turns):
@@ -45,9 +45,9 @@ NESTED = (step("partition", 2_000, 9_000), step("crash", 4_000, 6_000))
 
 def test_the_heal_of_an_earlier_fault_begins_another_turn_of_its_row():
     assert turns_of(*NESTED).all == [
-        Turn(1, span(2_000, 4_000)),
-        Turn(2, span(4_000, 9_000)),
-        Turn(1, span(9_000, END_MS), is_of_heal=True),
+        Turn(1, 2_000 * MS),
+        Turn(2, 4_000 * MS),
+        Turn(1, 9_000 * MS, is_of_heal=True),
     ]
 
 
@@ -74,7 +74,7 @@ def test_a_turn_begins_with_a_slow_heal_but_the_fault_is_in_force_until_its_end(
 
 def test_a_turn_has_its_beginning_but_not_its_end():
     turns = turns_of(*NESTED)
-    assert [turns.at(at_ms * MS).span.begin_ns / MS for at_ms in (0, 3_999, 4_000)] == [2_000, 2_000, 4_000]
+    assert [turns.row_at(at_ms * MS) for at_ms in (0, 3_999, 4_000, 8_999, 9_000)] == [1, 1, 2, 2, 1]
 
 
 def test_the_row_in_force_is_the_newest_that_is_not_healed_or_else_that_of_the_turn():
@@ -83,7 +83,7 @@ def test_the_row_in_force_is_the_newest_that_is_not_healed_or_else_that_of_the_t
 
 
 def test_a_run_without_faults_is_one_turn_of_no_row():
-    assert turns_of().at(5) == Turn(NO_ROW, span(0, END_MS))
+    assert turns_of().row_at(5) == NO_ROW
 
 
 @pytest.mark.parametrize(

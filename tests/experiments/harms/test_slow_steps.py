@@ -36,14 +36,14 @@ def pause(node):
 def test_a_row_begins_when_its_injection_begins(at_ms, row):
     recording = recording_of(step(pause("n2"), at=2, for_=1), step(crash("n1"), at=5, for_=3), slow="stop_nodes")
     assert [fault.injected_ns for fault in recording.faults] == [2_000 * MS, 5_400 * MS]
-    assert turns_of(recording).at(at_ms * MS).row == row
+    assert turns_of(recording).row_at(at_ms * MS) == row
 
 
 def test_the_turn_of_a_heal_begins_with_it_and_its_fault_is_in_force_until_it_ends():
     turns = turns_of(
         recording_of(step(pause("n2"), at=2, for_=5), step(crash("n1"), at=3, for_=1), slow="resume_nodes")
     )
-    assert [turns.at(at_ms * MS).row for at_ms in (6_999, 7_000)] == [2, 1]
+    assert [turns.row_at(at_ms * MS) for at_ms in (6_999, 7_000)] == [2, 1]
     assert [turns.is_in_force(1, at_ms * MS) for at_ms in (7_399, 7_400)] == [True, False]
 
 

@@ -155,8 +155,7 @@ def _stalls(plan: Plan, recording: Recording, fault: FaultRecord) -> Iterator[tu
 
 def _patience_ns(recording: Recording, node: NodeId, fault: Span) -> int:
     """The least length of a sync that is a stall: that of its fault, or its service's longest timeout if less."""
-    fault_ns = fault.end_ns - fault.begin_ns
     known = recording.known_of.get(recording.topology.service_of(node))
     if known and known.longest_timeout_ns:
-        return min(fault_ns, known.longest_timeout_ns)
-    return fault_ns
+        return min(fault.length_ns, known.longest_timeout_ns)
+    return fault.length_ns

@@ -87,7 +87,7 @@ def _cuts_by_delay(plan: Plan, recording: Recording, span: Span, trouble: LinkTr
     for (source_timeout_ns, sources), (target_timeout_ns, targets) in pairs:
         known_ns = [timeout_ns for timeout_ns in (source_timeout_ns, target_timeout_ns) if timeout_ns is not None]
         longer_timeout_ns = max(known_ns, default=recording.end_ns)
-        patience_ns = min(span.end_ns - span.begin_ns, longer_timeout_ns)  # the least delay that is a cut
+        patience_ns = min(span.length_ns, longer_timeout_ns)  # the least delay that is a cut
         if trouble.delay_ns >= patience_ns:
             after_heal_ns = max(0, queued_ns - patience_ns)
             yield Span(span.begin_ns, span.end_ns + after_heal_ns), (sources, targets)

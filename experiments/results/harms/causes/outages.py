@@ -60,17 +60,16 @@ def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -
         end_ns = min(measured_span.end_ns, lack.span.end_ns)
         if begin_ns >= end_ns or (kind == "no_leader" and _is_handover(lack)):
             continue
-        begin_ns = _confirmed_begin_ns(plan, recording, service, lack.during[0], Span(begin_ns, end_ns))
-        if begin_ns >= end_ns:
+        span = Span(_confirmed_begin_ns(plan, recording, service, lack.during[0], Span(begin_ns, end_ns)), end_ns)
+        if span.length_ns <= 0:
             continue
-        is_whole = Span(begin_ns, end_ns) == lack.span
         staying_leaders = _staying_leaders(lack) if kind == "no_leader" else ()
         yield Outage(
             kind=kind,
-            length_ms=(end_ns - begin_ns) / 1e6,
-            spans_ms=((begin_ns / 1e6, end_ns / 1e6),),
+            length_ms=span.length_ns / 1e6,
+            spans_ms=(span.in_ms,),
             service=service if len(states_by_service) > 1 else "",
-            is_failover=kind == "no_leader" and is_whole and _is_failover(lack),
+            is_failover=kind == "no_leader" and span == lack.span and _is_failover(lack),
             lasts_to_end=end_ns == measured_span.end_ns,
             is_of_some_keys=any(state.short_keys for state in lack.during),
             stalled_leaders=tuple(map(recording.topology.name, sorted(staying_leaders))),
@@ -168,7 +167,7 @@ def _is_handover(lack: _Lack) -> bool:
     before, during, after = lack
     if before is None or after is None:
         return False
-    is_short = lack.span.end_ns - lack.span.begin_ns < HANDOVER_NS
+    is_short = lack.span.length_ns < HANDOVER_NS
     has_new_fault = not before.condition.includes(during[0].condition)
     return is_short and not has_new_fault and not during[0].condition.cuts
 

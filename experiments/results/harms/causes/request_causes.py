@@ -27,6 +27,7 @@ from splitbrain.experiments.results.harms.causes.conditions import Condition, No
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.saturation import saturation_of
 from splitbrain.experiments.results.harms.causes.states import ServiceState, is_ever_impaired, states_of
+from splitbrain.experiments.results.harms.spans import covered_ns
 from splitbrain.experiments.results.store.harms import DELIVERY, TOO_FEW_REPLICAS, Cause, Outage, OutageKind
 
 # The time for which a cause held counts in full, except for these two.
@@ -41,30 +42,23 @@ class _Timeline:
     """Causes that held one after the other. With `errors`, they explain only the requests that failed with those."""
 
     def __init__(self, periods: Sequence[tuple[Span, Cause]], *, weight: float = 1, errors: Sequence[str] = ()) -> None:
+        self._weight = weight
         self._errors = errors
         self._causes = np.array([*(cause for _, cause in periods), None], object)  # None is for after the last period
-        spans_ns = np.array([span for span, _ in periods], float)
-        begins_ns, self._ends_ns = spans_ns[:, 0], spans_ns[:, 1]
-        lengths_ns = (self._ends_ns - begins_ns) * weight
-        held_by_end_ns = lengths_ns.cumsum()
-        held_by_begin_ns = held_by_end_ns - lengths_ns
-        # Each beginning and end in order, and the time held until then. Interpolating gives it for any other time.
-        self._edges_ns = spans_ns.ravel()
-        self._held_by_edge_ns = np.column_stack([held_by_begin_ns, held_by_end_ns]).ravel()
+        self._spans = np.array([span for span, _ in periods])  # (periods, 2)
 
     def held_ns(self, requests: Requests) -> NDArray[np.float64]:
         """For how much of each request's wait any of the causes held, times their weight."""
         ended_ns = np.maximum(requests.ended_ns, requests.due_ns + 1)  # a request that failed at once has a cause too
-        held_by_due_ns = np.interp(requests.due_ns, self._edges_ns, self._held_by_edge_ns)
-        held_by_end_ns = np.interp(ended_ns, self._edges_ns, self._held_by_edge_ns)
-        held_ns: NDArray[np.float64] = (held_by_end_ns - held_by_due_ns).round(1)  # so that equal times are equal
+        held_ns = self._weight * covered_ns(self._spans, requests.due_ns, ended_ns)
+        held_ns = held_ns.round(1)  # so that equal times are equal
         if self._errors:
             held_ns[~np.isin(requests.errors, self._errors)] = 0
         return held_ns
 
     def first_causes(self, requests: Requests) -> NDArray[np.object_]:
         """For each request, the first cause that held since it was due."""
-        return self._causes[self._ends_ns.searchsorted(requests.due_ns, "right")]
+        return self._causes[self._spans[:, 1].searchsorted(requests.due_ns, "right")]
 
 
 class _BestCauses:
@@ -225,7 +219,7 @@ def _outage_periods(
     for outage in outages:
         if outage.service != service:
             continue
-        begin_ns, end_ns = (round(at_ms * 1e6) for at_ms in outage.spans_ms[0])
+        begin_ns, end_ns = Span.from_ms(outage.spans_ms[0])
         first, last = bisect_right(state_ends_ns, begin_ns), bisect_left(state_ends_ns, end_ns)
         for state in states[first : last + 1]:
             if state.lacks and state.lacks[0] == outage.kind:

@@ -41,17 +41,12 @@ def _spans_by_server(recording: Recording) -> dict[NodeId, list[Span]]:
         while spans and spans[-1].end_ns >= begin_ns:
             last = spans.pop()
             begin_ns, end_ns = min(begin_ns, last.begin_ns), max(end_ns, last.end_ns)
-        if spans and _is_burst(spans[-1]):  # it is dropped at once, so no later span can join it
+        if spans and spans[-1].length_ns < SATURATED_NS:  # a burst is dropped at once, so no later span can join it
             spans.pop()
         spans.append(Span(begin_ns, end_ns))
     for spans in joined.values():
-        spans[:] = [span for span in spans if not _is_burst(span)]
-    return dict(joined)
-
-
-def _is_burst(span: Span) -> bool:
-    """Whether a busy time is too short to count as saturation."""
-    return span.end_ns - span.begin_ns < SATURATED_NS
+        spans[:] = [span for span in spans if span.length_ns >= SATURATED_NS]
+    return joined
 
 
 def _busy_spans(recording: Recording) -> Iterator[tuple[NodeId, Span]]:

@@ -163,7 +163,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
         """The row that covers a time; NO_ROW before the first fault."""
         if self.disturbed_ns is None or at_ns < self.disturbed_ns:
             return NO_ROW
-        return self.turns.at(at_ns).row
+        return self.turns.row_at(at_ns)
 
     @cached_property
     def turns(self) -> "RowTurns":

@@ -92,7 +92,7 @@ def _step_before(facts: Facts, at_ns: int) -> _Step:
     felt_ns = at_ns + SLACK_NS
     if felt_ns < (facts.disturbed_ns or 0):
         return _NO_STEP
-    return _Step(facts.fault_before(felt_ns), facts.turns.at(felt_ns).row)
+    return _Step(facts.fault_before(felt_ns), facts.turns.row_at(felt_ns))
 
 
 def _next_failure_log(recording: Recording, node: NodeId, since_ns: int) -> str:

@@ -36,13 +36,7 @@ from splitbrain.experiments.results.harms.evidence.evidence import (
     RequestColumns,
 )
 from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
-from splitbrain.experiments.results.store.harms import (
-    DELIVERY,
-    LOAD_CHANGE,
-    SENDS,
-    Cause,
-    Outage,
-)
+from splitbrain.experiments.results.store.harms import DELIVERY, LOAD_CHANGE, SENDS, Cause, Outage
 from splitbrain.experiments.results.store.summary import NEVER_SENT
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -241,7 +235,7 @@ def _with_outages_by_step(facts: Facts) -> Facts:
     for outage in facts.outages:
         begin_ms, _ = outage.spans_ms[0]
         felt_ns = begin_ms * 1e6 + SLACK_NS
-        key = (outage.cause, facts.fault_before(felt_ns), facts.turns.at(felt_ns).row)
+        key = (outage.cause, facts.fault_before(felt_ns), facts.turns.row_at(felt_ns))
         by_cause_and_step.setdefault(key, []).append(outage)
     joined = [_as_one_outage(outages, step, row) for (_, step, row), outages in by_cause_and_step.items()]
     return replace(facts, outages=tuple(joined))

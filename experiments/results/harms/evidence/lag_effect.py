@@ -114,7 +114,7 @@ def lag_margin_ns(requests: RequestColumns, stalls: Sequence[Span], elections: S
         stalls: the times in which a host hardly ran.
         elections: the times without a leader that those stalls caused.
     """
-    longest_ns = max([int(requests.lag_ns.max(initial=0)), *(stall.end_ns - stall.begin_ns for stall in stalls)])
+    longest_ns = max([int(requests.lag_ns.max(initial=0)), *(stall.length_ns for stall in stalls)])
     is_failed_or_late = requests.answered - requests.late < requests.sizes
     unserved = requests.where(requests.is_mostly_lag & is_failed_or_late)
     waits = map(Span, unserved.due_ns.tolist(), unserved.ended_ns.tolist())

@@ -24,7 +24,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Column, Evidence, RequestColumns
 from splitbrain.experiments.results.harms.evidence.lag_effect import lag_factors, lag_margin_ns, nears_timeout
-from splitbrain.experiments.results.harms.spans import union, without
+from splitbrain.experiments.results.harms.spans import covered_ns, union, without
 from splitbrain.experiments.results.store.harms import Outage
 from splitbrain.experiments.results.store.lag import WAKE_UPS
 
@@ -135,20 +135,9 @@ def _elections_after(stalls: Sequence[Span], states: Sequence[ServiceState]) -> 
 
 def _time_in(spans: Sequence[Span], requests: RequestColumns) -> Column:
     """How much of each request's wait lay in some spans, which are in order and apart."""
-    if not spans:
-        return np.zeros(len(requests.sizes), np.int64)
-    edges_ns = np.ravel(spans)
-    totals_ns = []  # for each edge, the spans' total time before it
-    total_ns = 0
-    for span in spans:
-        totals_ns.append(total_ns)
-        total_ns += span.end_ns - span.begin_ns
-        totals_ns.append(total_ns)
-    within_ns = np.interp(requests.ended_ns, edges_ns, totals_ns) - np.interp(requests.due_ns, edges_ns, totals_ns)
-    return np.asarray(np.rint(within_ns), np.int64)
+    return np.asarray(np.rint(covered_ns(spans, requests.due_ns, requests.ended_ns)), np.int64)
 
 
 def _begins_in(spans: Sequence[Span], outage: Outage) -> bool:
-    begin_ms, _ = outage.spans_ms[0]
-    begin_ns = round(begin_ms * 1e6)
+    begin_ns, _ = Span.from_ms(outage.spans_ms[0])
     return any(span.begin_ns <= begin_ns < span.end_ns for span in spans)

@@ -31,10 +31,10 @@ _Batch: TypeAlias = list[FaultSpan]
 
 
 class Turn(NamedTuple):
-    """A time that belongs to one row."""
+    """A time that belongs to one row. It lasts until the next turn begins."""
 
     row: int  # counts from 1
-    span: Span
+    begin_ns: int
     is_of_heal: bool = False  # a heal began it, not an injection
 
 
@@ -43,7 +43,6 @@ class RowTurns:
 
     def __init__(self, faults: Sequence[FaultSpan], planned: Mapping[str, Planned], end_ns: int) -> None:
         """`faults` are in order of time. `planned` has their places in the schedule, by their labels."""
-        self._end_ns = end_ns
         faults = [_with_command_as_moment(fault, planned.get(fault.label), end_ns) for fault in faults]
         self.step_keys = _step_keys(faults, planned)
         self.batches = _batches(faults, planned)
@@ -51,19 +50,21 @@ class RowTurns:
         self.numbers = list(self._batches_by_row)  # of the rows
 
         self._in_force = {row: union(fault.span for fault in self.faults_of(row)) for row in self.numbers}
-        self._heal_took_ns = _heal_lengths_ns(faults, planned)
-        self.all = self._turns()  # in order of time
-        self._turn_begins_ns = [turn.span.begin_ns for turn in self.all]
+        self.all: list[Turn] = []  # in order of time
+        for turn in self._possible_turns(_heal_lengths_ns(faults, planned), end_ns):
+            if not self.all or self._takes_over(turn, self.all[-1]):
+                self.all.append(turn)
 
-    def at(self, at_ns: float) -> Turn:
-        """The turn at some time. Before the first fault, it is the first turn."""
+    def row_at(self, at_ns: float) -> int:
+        """The row of the turn at some time. Before the first fault, it is the first row; NO_ROW without faults."""
         if not self.all:
-            return Turn(NO_ROW, Span(0, self._end_ns))
-        return self.all[self._turn_index(at_ns)]
+            return NO_ROW
+        begun = bisect_right(self.all, at_ns, key=lambda turn: turn.begin_ns)
+        return self.all[max(0, begun - 1)].row
 
     def row_in_force(self, at_ns: int) -> int:
         """The row of the turn at some time; but once that is healed, the newest row that is still in force, if any."""
-        row = self.at(at_ns).row
+        row = self.row_at(at_ns)
         if not self.is_healed(row, at_ns):
             return row
         in_force = [
@@ -114,43 +115,22 @@ class RowTurns:
             faults_by_step.setdefault(self.step_keys[fault], []).append(fault)
         return faults_by_step
 
-    def _heal_begin_ns(self, in_force: Span) -> int:
-        """When the heal began that ends a span."""
-        return in_force.end_ns - self._heal_took_ns.get(in_force.end_ns, 0)
-
-    def _turn_index(self, at_ns: float) -> int:
-        """The index of the last turn that has begun by some time, or 0 if none has."""
-        return max(0, bisect_right(self._turn_begins_ns, at_ns) - 1)
-
-    def _turns(self) -> list[Turn]:
-        """All turns in order of time. Each ends where the next begins."""
-        turns: list[Turn] = []
-        for turn in self._possible_turns():
-            if not turns:
-                turns.append(turn)
-            elif self._takes_over(turn, turns[-1]):
-                current = turns[-1]
-                turns[-1] = current._replace(span=Span(current.span.begin_ns, turn.span.begin_ns))
-                turns.append(turn)
-        return turns
-
-    def _possible_turns(self) -> list[Turn]:
-        """A turn from each batch and each heal to the end of the run, in order. At the same time, heals come last."""
+    def _possible_turns(self, heal_lengths_ns: Mapping[int, int], end_ns: int) -> list[Turn]:
+        """A turn for each batch and each heal, in order. At the same time, heals come last."""
         turns = []
         for row, batches in self._batches_by_row.items():
-            for batch in batches:
-                turns.append(Turn(row, Span(_begin_ns(batch), self._end_ns)))
-            for in_force in self._in_force[row]:
-                if _has_length(in_force) and in_force.end_ns < self._end_ns:
-                    turns.append(Turn(row, Span(self._heal_begin_ns(in_force), self._end_ns), is_of_heal=True))
-        return sorted(turns, key=lambda turn: (turn.span.begin_ns, turn.is_of_heal))
+            turns += [Turn(row, _begin_ns(batch)) for batch in batches]
+            for injected_ns, healed_ns in self._in_force[row]:
+                if injected_ns < healed_ns < end_ns:
+                    turns.append(Turn(row, healed_ns - heal_lengths_ns.get(healed_ns, 0), is_of_heal=True))
+        return sorted(turns, key=lambda turn: (turn.begin_ns, turn.is_of_heal))
 
     def _takes_over(self, turn: Turn, current: Turn) -> bool:
         """Whether a possible turn ends the current one. A heal does so only if the current row was healed before."""
         if turn.row == current.row:
             return False
         if turn.is_of_heal:
-            return self.is_healed(current.row, turn.span.begin_ns - SLACK_NS)
+            return self.is_healed(current.row, turn.begin_ns - SLACK_NS)
         return True
 
 
@@ -236,17 +216,13 @@ def _begin_ns(batch: _Batch) -> int:
     return batch[0].span.begin_ns
 
 
-def _has_length(span: Span) -> bool:
-    return span.begin_ns < span.end_ns
-
-
 def _last_begun(spans: Sequence[Span], at_ns: int) -> Span | None:
     """The last of some ordered spans to have begun by a time; None if there is none, or if it is only a moment."""
     begun_count = bisect_right(spans, at_ns, key=lambda span: span.begin_ns)
     if begun_count == 0:
         return None
     span = spans[begun_count - 1]
-    return span if _has_length(span) else None
+    return span if span.length_ns > 0 else None
 
 
 def _covers_all(spans: Sequence[Span], times_ns: Sequence[int]) -> bool:

@@ -210,8 +210,8 @@ class _Tally:
             _loss_of_count(item, self.count, is_unknown=is_unknown),
             users=tuple(sorted(self.users)),
             share=self.count / _acknowledged(self.recording, self.users, spans),
-            length_ms=sum(end_ns - begin_ns for begin_ns, end_ns in spans) / 1e6,
-            spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in spans),
+            length_ms=sum(span.length_ns for span in spans) / 1e6,
+            spans_ms=tuple(span.in_ms for span in spans),
         )
 
 
