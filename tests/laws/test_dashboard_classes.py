@@ -3,6 +3,7 @@
 import json
 import math
 from collections import Counter
+from pathlib import Path
 
 import pytest
 from support.command import splitbrain
@@ -14,7 +15,8 @@ from support.outside.real_prometheus import prometheus
 from support.stores.live_samples import live_series
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.meters.families import DUE_FAMILY, ENDED_FAMILY
 from splitbrain.experiments.results.store.harms import DELIVERY
 
@@ -41,7 +43,8 @@ def by_sql(run):
 
 def in_strips(run):
     """The same counts as the strips have them."""
-    strips, counts = series_of(run.summary, SECONDS, Span(0, SECONDS * 10**9)), Counter()
+    strips = series_in(stored_evidence(Path(run.summary.dir)), run.summary.impact, SECONDS, Span(0, SECONDS * 10**9))
+    counts = Counter()
     for name, of_groups in strips.due._asdict().items():
         for users, of_seconds in zip(strips.facts.users, of_groups.tolist(), strict=True):
             counts.update({(tuple(users), second, name): count for second, count in enumerate(of_seconds)})

@@ -11,6 +11,7 @@ import duckdb
 import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
+from support.stores.made_harms import on_topic
 
 from splitbrain.experiments.compare.designs.values import metric_text
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
@@ -70,9 +71,9 @@ def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
 
 def assert_medians_of_harms(design_cell):
     for topic in ("outage", "failed", "refused", "stale", "slow"):
-        harmed = [alone for run_cell in design_cell.run_cells if (alone := DesignCell((run_cell,)).on(topic))]
+        harmed = [alone for run_cell in design_cell.run_cells if (alone := on_topic(DesignCell((run_cell,)), topic))]
         if harmed:
-            assert design_cell.on(topic).total == ceil(sql_median(alone.total for alone in harmed))
+            assert on_topic(design_cell, topic).total == ceil(sql_median(alone.total for alone in harmed))
 
 
 def assert_medians_of_period(cell, by_seed):

@@ -13,10 +13,10 @@ Terms:
 Each line imports only those above it. `experiments/results/store/harms.py` has the stored types.
   chance.py      whether two shares of requests differ by more than chance
   spans.py       arithmetic on times
+  severity.py    how bad a harm is (main_cause.py: its cause, from those of its requests)
   causes/        what the cluster lacked at each time, and why each request waited or failed
   losses/        the writes that were lost
   evidence/      all that later stages need of a run's recording
-  severity.py    how bad a harm is (main_cause.py: its cause, from those of its requests)
   runs.py        a run's evidence, and its calm run
   cells/         the harms of one design over its seeds, and the words that views share
   series.py      a run's requests by class over time, for strips and charts (shares.py: the harmed share of them)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from contextlib import suppress
 from functools import lru_cache, partial
 from pathlib import Path
@@ -30,33 +30,25 @@ class Run(NamedTuple):
         return self.summary.impact or Impact()
 
 
-class _Design(NamedTuple):
-    """What is equal in runs that differ only in their faults."""
-
-    experiment: str
-    fabric: str
-    settings: str  # as text, so that it can be a key; it is only compared
-    seed: int
-
-
 def calm_runs(runs: Sequence[Run]) -> list[Run | None]:
     """For each run with faults, the first complete one among them of its design, setup and seed without any; else None.
 
     That is the calm scenario, or else a variant that differs only by having no schedule.
     """
-    calm_by_design: dict[_Design, Run] = {}
+    calm_by_design: dict[Hashable, Run] = {}
     for plan, summary in runs:
         if _is_calm(plan) and summary.state == "complete":
             calm_by_design.setdefault(_design(plan), Run(plan, summary))
     return [None if _is_calm(plan) else calm_by_design.get(_design(plan)) for plan, _ in runs]
 
 
-def _design(plan: Plan) -> _Design:
+def _design(plan: Plan) -> Hashable:
+    """What is equal in runs that differ only in their faults. Settings are in it as text, so that it can be a key."""
     if scenario := scenario_of(plan):
-        return _Design(plan.experiment, plan.fabric, str((design_of(plan), scenario.setup)), plan.seed)
+        return plan.experiment, plan.fabric, str((design_of(plan), scenario.setup)), plan.seed
     settings = sorted((path, str(value)) for path, value in plan.params.items() if not is_under_chaos(path))
     base = plan.cluster, plan.parts, plan.workloads  # a file may have changed between two groups
-    return _Design(plan.experiment, plan.fabric, str((settings, base)), plan.seed)
+    return plan.experiment, plan.fabric, str((settings, base)), plan.seed
 
 
 def _is_calm(plan: Plan) -> bool:

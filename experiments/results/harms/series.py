@@ -1,9 +1,9 @@
-"""A run's requests by class over time, which every strip and chart draws.
+"""Counts a run's requests over time, for strips and charts.
 
-The *classes* of requests are failed, refused, stale, slow and fine. `steps` is the number of equal time steps.
+A span of the run is cut into equal *steps* of time, such as one for each character of a strip. Each step counts how
+many requests of each group of users failed, were refused, stale, slow or fine. Those are the *classes* of requests.
 """
 
-from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
@@ -11,8 +11,7 @@ import numpy as np
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.classes import Classes, classify
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts
-from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.harms.spans import clipped
 from splitbrain.experiments.results.store.harms import Impact
 
 
@@ -23,34 +22,30 @@ class ClassCounts(NamedTuple):
     span: Span
     due: Classes  # the requests by class; each counts in the step in which it was due to be sent
     answers: Column  # each counts in the step in which it arrived: the throughput of a closed loop
-    measured_groups: list[int]  # see `Evidence.measured_groups`
-
-
-def series_of(summary: Summary, steps: int, span: Span | None = None) -> ClassCounts | None:
-    """The requests after the warm-up, by default over the whole measured time. None if the run can't be read."""
-    if (impact := summary.impact) is None or (evidence := stored_evidence(Path(summary.dir))) is None:
-        return None
-    return series_in(evidence, impact, steps, span)
+    measured_groups: list[int]  # the rows of the groups that were active in the measured time
 
 
 def series_in(evidence: Evidence, impact: Impact, steps: int, span: Span | None = None) -> ClassCounts:
-    """The same as `series_of`, for a run whose evidence has been read. The run need not have finished."""
+    """The counts in so many steps of a span, by default of the measured time. Requests outside that time don't count.
+
+    `evidence` has the run's requests, and `impact` its harms, which tell the slow answers from the fine ones.
+    """
     facts, requests = evidence
     span = span or facts.span
-    begin_ns, end_ns = span
-    # Usual harms that come from the calm run have the times of that run, not of this one.
-    usual_harms = () if impact.is_against_calm else impact.usual_harms
-    classes = classify(evidence, (*impact.start_harms, *usual_harms, *impact.harms))
+    counted = clipped(span, facts.span)
+    harms = [*impact.start_harms, *impact.harms]
+    if not impact.is_against_calm:  # otherwise these were found in a run without faults, and have the times of that run
+        harms += impact.usual_harms
+    classes = classify(evidence, harms)
 
     def binned(counts: Column, at_ns: Column) -> Column:
         """(groups, steps): the sums of `counts` by the group and the time step of each request."""
-        is_inside = (max(begin_ns, facts.span.begin_ns) <= at_ns) & (at_ns < min(end_ns, facts.span.end_ns))
-        step_indexes = (at_ns[is_inside] - begin_ns) * steps // max(1, end_ns - begin_ns)
+        is_inside = (counted.begin_ns <= at_ns) & (at_ns < counted.end_ns)
+        step_indexes = (at_ns[is_inside] - span.begin_ns) * steps // max(1, span.length_ns)
         flat_indexes = requests.users[is_inside] * steps + step_indexes
         totals = np.bincount(flat_indexes, weights=counts[is_inside], minlength=len(facts.users) * steps)
         return totals.astype(np.int64).reshape(-1, steps)
 
-    classes_by_step = Classes._make(binned(counts, requests.due_ns) for counts in classes)
-    return ClassCounts(
-        facts, span, classes_by_step, binned(classes.answered, requests.ended_ns), evidence.measured_groups()
-    )
+    due = Classes._make(binned(counts, requests.due_ns) for counts in classes)
+    answers = binned(classes.answered, requests.ended_ns)
+    return ClassCounts(facts, span, due, answers, evidence.measured_groups())

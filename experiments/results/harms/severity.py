@@ -2,14 +2,22 @@
 
 from collections.abc import Iterable, Sequence
 from math import sqrt
+from typing import Any
 
-from splitbrain.experiments.results.store.harms import Harm, SpanMs
+from msgspec.structs import replace
+
+from splitbrain.experiments.results.store.harms import Harm, Kind, SpanMs
 
 GRAVE = ("check", "lost", "doubled")  # worse than any harm to requests
 STALE_WEIGHT = 0.3  # of a stale read, beside a failed request
 SLOW_WEIGHT = 0.8  # of a very slow request, beside a failed one
 AS_FAILED_MS = 2_000  # a request that waits so much longer than usual has the full SLOW_WEIGHT
 CHANCE_DEVIATIONS = 3  # by chance, two counts may differ by so many standard deviations
+
+
+def grave_harm(kind: Kind, **fields: Any) -> Harm:
+    """A failed check, a loss or a doubling. It has no users and no time, unless `fields` give it some."""
+    return replace(Harm(kind=kind, users=(), share=None, length_ms=None, spans_ms=(), cause=None), **fields)
 
 
 def is_grave(harm: Harm) -> bool:
@@ -55,14 +63,18 @@ def _covered_share(harm: Harm, others: Sequence[Harm]) -> float:
     for other in others:
         if set(harm.users) <= set(other.users):
             others_spans_ms += other.spans_ms
-    shared_ms = sum(_overlap_ms(span, other_span) for span in harm.spans_ms for other_span in others_spans_ms)
+    shared_ms = sum(end_ms - begin_ms for begin_ms, end_ms in overlaps(harm.spans_ms, others_spans_ms))
     return min(1, shared_ms / (harm.length_ms or 1))
 
 
-def _overlap_ms(span: SpanMs, other: SpanMs) -> float:
-    begin_ms, end_ms = span
-    other_begin_ms, other_end_ms = other
-    return max(0, min(end_ms, other_end_ms) - max(begin_ms, other_begin_ms))
+def overlaps(spans_ms: Sequence[SpanMs], others_ms: Sequence[SpanMs]) -> list[SpanMs]:
+    """The times that both lists of spans cover."""
+    overlaps_ms = []
+    for begin_ms, end_ms in spans_ms:
+        for other_begin_ms, other_end_ms in others_ms:
+            if begin_ms < other_end_ms and other_begin_ms < end_ms:
+                overlaps_ms.append((max(begin_ms, other_begin_ms), min(end_ms, other_end_ms)))
+    return overlaps_ms
 
 
 def is_about_as_many(count: int, usual_count: int) -> bool:

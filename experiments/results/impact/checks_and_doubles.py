@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
+from splitbrain.experiments.results.harms.severity import grave_harm, is_about_as_many, worst_first
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm
 
@@ -28,7 +28,7 @@ def with_checks(summary: Summary, calm: Summary | None = None) -> Summary:
     impact = summary.impact
     if impact is None:
         return summary
-    checks = _not_passed(summary)
+    checks = list(_not_passed(summary))
     if calm:
         calm_results = {(harm.check, harm.is_unknown) for harm in _not_passed(calm)}
         usual = [harm for harm in checks if (harm.check, harm.is_unknown) in calm_results]
@@ -47,28 +47,20 @@ def _checks_first(checks: list[Harm], harms: tuple[Harm, ...]) -> tuple[Harm, ..
     return tuple(sorted(checks + others, key=lambda harm: harm.is_unknown))
 
 
-def _not_passed(summary: Summary) -> list[Harm]:
+def _not_passed(summary: Summary) -> Iterator[Harm]:
     """A harm for each check that failed, and an unknown harm for each that could not decide."""
-    harms = []
     for name, verdict in summary.verdicts.items():
         if verdict.valid is not True:
             anomaly = summary.anomalies.get(name)
             times_ms = [step.time_ns / 1e6 for step in anomaly.steps] if anomaly else []
-            harms.append(
-                Harm(
-                    kind="check",
-                    users=(),
-                    share=None,
-                    length_ms=None,
-                    spans_ms=((min(times_ms), max(times_ms)),) if times_ms else (),
-                    cause=None,
-                    check=name,
-                    anomaly=anomaly.title if anomaly else verdict.reason or "",
-                    is_expected=summary.ok and verdict.valid is False,
-                    is_unknown=verdict.valid is not False,
-                )
+            yield grave_harm(
+                "check",
+                spans_ms=((min(times_ms), max(times_ms)),) if times_ms else (),
+                check=name,
+                anomaly=anomaly.title if anomaly else verdict.reason or "",
+                is_expected=summary.ok and verdict.valid is False,
+                is_unknown=verdict.valid is not False,
             )
-    return harms
 
 
 def _is_before_faults(harm: Harm, fault_ms: float | None) -> bool:
@@ -97,6 +89,4 @@ def with_doubles(summary: Summary, calm: Summary | None = None) -> Summary:
 def _doubles(summary: Summary) -> Iterator[Harm]:
     for name, item in _DOUBLED_ITEMS.items():
         if count := int(summary.metrics.get(name, 0)):
-            yield Harm(
-                kind="doubled", users=(), share=None, length_ms=None, spans_ms=(), cause=None, count=count, item=item
-            )
+            yield grave_harm("doubled", count=count, item=item)

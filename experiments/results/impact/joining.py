@@ -4,7 +4,7 @@ A harm belongs to the step under which it began. It *goes on* if its users have 
 begins. The parts of one row that have the same users and a like level are one harm, which may have several spans.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from typing import NamedTuple
 
 from splitbrain.actors.settings import MS, SECOND
@@ -60,21 +60,20 @@ def _break_ns(earlier: Part, later: Part) -> int:
 
 def _are_alike(earlier: Part, later: Part) -> bool:
     """Whether they share users, and are of one kind and at a like level."""
-    both = earlier, later
-    kind, later_kind = ((part.slot, part.is_total, part.marked.counts.any()) for part in both)
-    if kind != later_kind or earlier.users.isdisjoint(later.users):
+    if _kind(earlier) != _kind(later) or earlier.users.isdisjoint(later.users):
         return False
     if later.is_total or not later.marked.counts.any():
         return True
-    if later.slot == "slow" and any(
-        are_apart([level(part) for part in both]) for level in (_mean_wait_ns, _rate_ops_s)
-    ):
-        return False
-    return not differ([part.marked.tally for part in both])
+    if later.slot == "slow":
+        mean_waits_ns = [earlier.marked.harmed.mean_wait_ns, later.marked.harmed.mean_wait_ns]
+        if are_apart(mean_waits_ns) or are_apart([_rate_ops_s(earlier), _rate_ops_s(later)]):
+            return False
+    return not differ([earlier.marked.tally, later.marked.tally])
 
 
-def _mean_wait_ns(part: Part) -> float:
-    return part.marked.harmed.mean_wait_ns
+def _kind(part: Part) -> Hashable:
+    """The parts in which a closed loop only waits have no marked request, and are a kind of their own."""
+    return part.slot, part.is_total, part.marked.counts.any()
 
 
 def _rate_ops_s(part: Part) -> float:

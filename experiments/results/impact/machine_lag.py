@@ -8,7 +8,7 @@ For example, a request that took 110 ms instead of the usual 10 ms is explained 
 needs lag for half of its whole wait. A part that lag explains becomes no harm, but a `LateTime`.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator
 from itertools import pairwise
 
 import numpy as np
@@ -21,8 +21,7 @@ from splitbrain.experiments.results.harms.evidence.evidence import Column, Evide
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
 from splitbrain.experiments.results.impact.part import Part
 from splitbrain.experiments.results.store.harms import Impact, LateTime
-from splitbrain.experiments.results.store.lag import EXPLAINS, LATE_NS, LagRange
-from splitbrain.experiments.results.store.timeline import UserGroup
+from splitbrain.experiments.results.store.lag import EXPLAINS, LATE_NS
 
 
 def is_due_to_lag(part: Part) -> bool:
@@ -30,13 +29,7 @@ def is_due_to_lag(part: Part) -> bool:
     harmed, run = part.marked.harmed, part.marked.period.run
     if part.slot == "stale" or not harmed.lag_ns.any():
         return False
-    excess_ns = harmed.waits_ns
-    if part.slot == "slow":
-        waits = run.usual.waits
-        excess_ns = (
-            excess_ns
-            - np.array([waits[group].p50_ns if group in waits else 0 for group in run.facts.users])[harmed.groups]
-        )
+    excess_ns = harmed.waits_ns - run.usual_p50s_ns(harmed) if part.slot == "slow" else harmed.waits_ns
     return _are_most(harmed.due, (harmed.lag_ns > 0) & (harmed.lag_ns >= EXPLAINS * excess_ns))
 
 
@@ -62,21 +55,6 @@ def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
         lag_factors=factors,
         lag_margin_ms=facts.lag_margin_ms,
         lag_nears_timeout=facts.lag_nears_timeout,
-    )
-
-
-def lagging_users(
-    waits_ms: Iterable[tuple[UserGroup, float]], best_waits_ms: Mapping[UserGroup, float], *, is_late: bool = False
-) -> tuple[UserGroup, ...]:
-    """The groups whose median wait the lag leaves open.
-
-    Args:
-        waits_ms: each group's median wait, as measured.
-        best_waits_ms: the same without the lag.
-        is_late: whether the run has any `LateTime`.
-    """
-    return tuple(
-        group for group, wait_ms in waits_ms if LagRange("latency_p50_ms", wait_ms, best_waits_ms[group], is_late).bound
     )
 
 

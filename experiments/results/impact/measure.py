@@ -167,13 +167,11 @@ def _with_waits(run: CountedRun, harm: Harm, slow: Requests) -> Harm:
     groups = np.flatnonzero(np.bincount(slow.groups, slow.due) >= LEAST_SLOW)
     median_ms = slow.wait_ns(50) / 1e6
     medians_ms = [median_ms, *(slow.where(slow.groups == group).wait_ns(50) / 1e6 for group in groups)]
-    usual_waits = run.usual.waits
-    usual_ns = np.array([usual_waits[group].p50_ns if group in usual_waits else 0 for group in run.facts.users])
     return replace(
         harm,
         wait_ms=median_ms,
         wait_range_ms=(min(medians_ms), max(medians_ms)),
         mean_wait_ms=slow.mean_wait_ns / 1e6,
         longest_wait_ms=float(slow.waits_ns.max() / 1e6),
-        usual_wait_ms=weighted_percentile(usual_ns[slow.groups], slow.due, 500) / 1e6,
+        usual_wait_ms=weighted_percentile(run.usual_p50s_ns(slow), slow.due, 500) / 1e6,
     )

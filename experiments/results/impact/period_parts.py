@@ -80,11 +80,11 @@ def _in_spans(whole: Part) -> Iterator[Part]:
         outages = [piece for piece in pieces if period_span.begin_ns <= piece.span.begin_ns < period_span.end_ns]
         users_by_outages: dict[tuple[Span, ...], set[UserGroup]] = {}
         for group in sorted(whole.users):
-            own_outages = tuple(piece.span for piece in outages if piece.group == group)
-            users_by_outages.setdefault(own_outages, set()).add(group)
-        for own_outages, users in users_by_outages.items():
+            spans = tuple(piece.span for piece in outages if piece.group == group)
+            users_by_outages.setdefault(spans, set()).add(group)
+        for outage_spans, users in users_by_outages.items():
             part = whole._replace(users=frozenset(users), marked=in_span.of(users))
-            yield from _when_harmed(part, without(period_span, own_outages) or [period_span])
+            yield from _when_harmed(part, without(period_span, outage_spans) or [period_span])
 
 
 def _when_harmed(whole: Part, spans: Sequence[Span]) -> Iterator[Part]:

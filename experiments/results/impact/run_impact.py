@@ -19,6 +19,7 @@ from splitbrain.experiments.results.impact.throughput import overall_ops_s
 from splitbrain.experiments.results.periods.requests import requests_as_due
 from splitbrain.experiments.results.periods.usual import first_answer_ns, undisturbed, with_users_of
 from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, Impact, StepRow
+from splitbrain.experiments.results.store.lag import LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 
@@ -56,8 +57,11 @@ def impact_of(plan: Plan, evidence: Evidence, calm: Calm | None = None) -> Impac
 
     impact = machine_lag.with_lateness(impact, evidence)
     best_waits_ms = dict(_median_waits_ms(machine_lag.without_lag(usual)))
-    lagging = machine_lag.lagging_users(impact.usual_waits_ms, best_waits_ms, is_late=bool(impact.machine_late))
-    return replace(impact, lagging_users=lagging)
+    lagging = []  # the groups whose median wait the lag leaves open
+    for group, wait_ms in impact.usual_waits_ms:
+        if LagRange("latency_p50_ms", wait_ms, best_waits_ms[group], bool(impact.machine_late)).bound:
+            lagging.append(group)
+    return replace(impact, lagging_users=tuple(lagging))
 
 
 def _has_harmed_request(evidence: Evidence) -> bool:
@@ -117,14 +121,11 @@ def _is_idle(facts: Facts, workload: str, span: Span) -> bool:
     return any(pause.begin_ns <= span.begin_ns < span.end_ns <= pause.end_ns for pause in pauses)
 
 
-def _has_started_undisturbed(evidence: Evidence) -> bool:
-    """Whether the cluster gave its first answer before any fault or change of load."""
-    return evidence.facts.disturbed_ns is None or first_answer_ns(evidence) <= evidence.facts.disturbed_ns
-
-
 def _without_start_outages(evidence: Evidence) -> Evidence:
     """The evidence without the outages that ended by the cluster's first answer, unless a fault came before that."""
-    started_ns = first_answer_ns(evidence) if _has_started_undisturbed(evidence) else 0
+    started_ns, disturbed_ns = first_answer_ns(evidence), evidence.facts.disturbed_ns
+    if disturbed_ns is not None and disturbed_ns < started_ns:
+        started_ns = 0
     outages = []
     for outage in evidence.facts.outages:
         _, end_ms = outage.spans_ms[-1]
@@ -150,10 +151,8 @@ def _throughputs_ops_s(usual: Evidence) -> Iterator[tuple[str, float]]:
 
 def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:
     """Whether the calm run lost about as many items of the same kind."""
-    for usual in usual_harms:
-        if _loss_kind(usual) == _loss_kind(loss) and is_about_as_many(loss.count, usual.count):
-            return True
-    return False
+    alike = (usual for usual in usual_harms if _loss_kind(usual) == _loss_kind(loss))
+    return any(is_about_as_many(loss.count, usual.count) for usual in alike)
 
 
 def _loss_kind(harm: Harm) -> tuple[str, str, bool, bool]:

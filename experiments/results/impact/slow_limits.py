@@ -7,11 +7,7 @@ import numpy as np
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.experiments.results.harms.evidence.evidence import Mask
-from splitbrain.experiments.results.periods.latencies import (
-    LEAST_CHANGED_ANSWERS,
-    RunLatencies,
-    slow_from_ns,
-)
+from splitbrain.experiments.results.periods.latencies import LEAST_CHANGED_ANSWERS, RunLatencies, slow_from_ns
 from splitbrain.experiments.results.periods.marks import Users
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod
@@ -31,9 +27,9 @@ def is_slow(run: CountedRun, requests: Requests, limits_ns: Limits) -> Mask:
 
 def usual_wait(run: CountedRun, group: UserGroup) -> UsualWait | None:
     """In real time a run and its calm run may have had different leaders from the start, so the longer wait counts."""
-    usual, own = run.usual.waits.get(group), run.before_faults.waits.get(group)
-    if usual and own and run.facts.faults and own.answers.due.sum() >= LEAST_CHANGED_ANSWERS:
-        return max(usual, own, key=lambda wait: wait.p50_ns)
+    usual, in_run = run.usual.waits.get(group), run.before_faults.waits.get(group)
+    if usual and in_run and run.facts.faults and in_run.answers.due.sum() >= LEAST_CHANGED_ANSWERS:
+        return max(usual, in_run, key=lambda wait: wait.p50_ns)
     return usual
 
 

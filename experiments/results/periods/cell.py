@@ -5,8 +5,8 @@ from itertools import dropwhile
 from statistics import median
 from typing import NamedTuple
 
+from splitbrain.experiments.results.harms.cells.medians import WORST_EXCESS_MS, WORST_FACTOR, WORST_FAILURES_FACTOR
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.cells.worst_run import WORST_EXCESS_MS, WORST_FACTOR, WORST_FAILURES_FACTOR
 from splitbrain.experiments.results.periods.causes import Lack, Replied, StatedCause, cause_in, lacks_in, replied_in
 from splitbrain.experiments.results.periods.latencies import SLOW_MEDIANS, Latency, RunLatencies, latencies_in
 from splitbrain.experiments.results.periods.marks import Kind

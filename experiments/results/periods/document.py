@@ -5,8 +5,7 @@ from typing import Any
 
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.intervals import Step
-from splitbrain.experiments.results.periods.run import RunPeriod, counted_run
-from splitbrain.experiments.results.store import StoreError
+from splitbrain.experiments.results.periods.run import RunPeriod, RunReader
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 PERCENTS = {"p50_ms": 50, "p90_ms": 90, "p99_ms": 99, "max_ms": 100}
@@ -14,10 +13,7 @@ PERCENTS = {"p50_ms": 50, "p90_ms": 90, "p99_ms": 99, "max_ms": 100}
 
 def period_records(run: Run) -> list[dict[str, Any]]:
     """A record for each period, in the order of their first beginnings; none if the run's history can't be read."""
-    try:
-        counted = counted_run(run)
-    except StoreError:
-        return []
+    counted = RunReader(()).read(run)
     if counted is None:
         return []
     records = []

@@ -13,7 +13,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache, cached_property, partial
-from itertools import pairwise, product
+from itertools import groupby, pairwise, product
 from typing import NamedTuple
 
 import numpy as np
@@ -92,16 +92,15 @@ def _whole(arrivals: _Arrivals, outages: Sequence[Span]) -> list[Span]:
 
 def _nameable_users(facts: Facts, workload: UserSet) -> list[UserSet]:
     """A workload, and each of its regions, functions and groups."""
-    regions = _split(workload, [facts.users[group].region for group in workload])
-    functions = _split(workload, [facts.users[group].function for group in workload])
+    regions = _split(workload, lambda group: facts.users[group].region)
+    functions = _split(workload, lambda group: facts.users[group].function)
     parts = (region & function for region, function in product([workload, *regions], [workload, *functions]))
     return list(dict.fromkeys(filter(None, parts)))
 
 
-def _split(users: UserSet, names: list[str]) -> list[UserSet]:
+def _split(users: UserSet, name_of: Callable[[int], str]) -> list[UserSet]:
     """Some groups by the name that each has."""
-    name_of = dict(zip(users, names, strict=True))
-    return [frozenset(group for group in users if name_of[group] == name) for name in sorted(set(names))]
+    return [frozenset(groups) for _, groups in groupby(sorted(users, key=name_of), key=name_of)]
 
 
 def _users_together(outages: list[_Outage]) -> Iterable[UserSet]:

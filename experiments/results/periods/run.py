@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
@@ -117,6 +118,11 @@ class CountedRun:
     def is_of(self, users: Collection[UserGroup], groups: Column) -> Mask:
         """Which of some indexes into `Facts.users` stand for these users."""
         return np.array([group in users for group in self.facts.users], bool)[groups]
+
+    def usual_p50s_ns(self, requests: Requests) -> NDArray[np.float64]:
+        """For each of some requests, the usual median wait of its group; 0 if that has none."""
+        waits = self.usual.waits
+        return np.array([waits[group].p50_ns if group in waits else 0 for group in self.facts.users])[requests.groups]
 
     def is_closed(self, group: UserGroup) -> bool:
         """Whether a group waits for each answer before it sends again."""

@@ -211,11 +211,6 @@ def _by_newest_step(occurrences: Sequence[_Occurrence]) -> list[list[_Occurrence
     return _grouped(occurrences, newest_step)
 
 
-def _row(table: PeriodTable, counted: Sequence[CountedRun | None], occurrences: Sequence[_Occurrence]) -> Row:
-    steps, has_other_steps = _shared_steps([occurrence.steps for occurrence in occurrences])
-    return Row(steps, _periods(table, counted, occurrences), has_other_steps)
-
-
 def _periods(
     table: PeriodTable, counted: Sequence[CountedRun | None], occurrences: Sequence[_Occurrence]
 ) -> tuple[list[RunPeriod], ...]:
@@ -233,15 +228,17 @@ def _periods(
     return tuple(by_design)
 
 
-def _shared_steps(all_steps: Sequence[Steps]) -> tuple[Steps, bool]:
-    """The steps that some periods all have, and whether any has more. Different changes of load count as one step."""
+def _row(table: PeriodTable, counted: Sequence[CountedRun | None], occurrences: Sequence[_Occurrence]) -> Row:
+    """The row of some periods has the steps that they all have. Different changes of load count as one step."""
+    all_steps = [occurrence.steps for occurrence in occurrences]
     active = [steps.in_force | steps.begun for steps in all_steps]
     shared_keys = set.intersection(*({step.key for step in steps} for steps in active))
     begun = {step for steps in all_steps for step in steps.begun if step.key in shared_keys}
     in_force = {step for steps in all_steps for step in steps.in_force if step.key in shared_keys}
     healed = {step for steps in all_steps for step in steps.healed}
     has_others = any(step.key not in shared_keys for steps in active for step in steps)
-    return Steps(frozenset(in_force), frozenset(begun), frozenset() if begun else frozenset(healed)), has_others
+    shared = Steps(frozenset(in_force), frozenset(begun), frozenset() if begun else frozenset(healed))
+    return Row(shared, _periods(table, counted, occurrences), has_others)
 
 
 def _rows_of_missing_steps(table: PeriodTable, rows: Sequence[Row]) -> list[Row]:

@@ -9,14 +9,13 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.over_seeds import bounded
+from splitbrain.experiments.results.harms.cells.cause_words import lacks_leader
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses, counts_lost_records, hides_losses
-from splitbrain.experiments.results.harms.cells.medians import TopicHarms
+from splitbrain.experiments.results.harms.cells.medians import WORST_FAILURES_FACTOR, TopicHarms, worst_losses
+from splitbrain.experiments.results.harms.cells.phrases import grave_text
 from splitbrain.experiments.results.harms.cells.run_cell import identity
-from splitbrain.experiments.results.harms.cells.statements import lacks_leader
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.cells.worst_run import WORST_FAILURES_FACTOR, worst_losses
 from splitbrain.experiments.results.periods.causes import Lack
 from splitbrain.experiments.results.store.harms import Harm, Kind
 from splitbrain.experiments.text.amounts import time_text

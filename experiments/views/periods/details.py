@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from splitbrain.experiments.results.harms.cells import cause_words
+from splitbrain.experiments.results.harms.cells.cause_words import lacks_leader
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.cells.statements import lacks_leader
 from splitbrain.experiments.results.harms.cells.words import in_runs, to_the_end
 from splitbrain.experiments.results.harms.main_cause import without_names
 from splitbrain.experiments.results.harms.runs import Run
@@ -41,7 +41,7 @@ def causes(cell: Cell) -> Iterator[Statement]:
     yield from _cause(cell, stated=[without_names(lack.outage.cause) for lack in cell.lacks])
     yield from _replies_to_stale_reads(cell)
     for outage, with_it in cell.lacks:
-        text = cause_words.outage_text(outage, is_short=True) + in_runs(with_it, runs)
+        text = cause_words.outage_text(outage) + in_runs(with_it, runs)
         yield Statement(text, "outage", has_column=lacks_leader(outage))
     starting = sum(bool(period.run.impact.start_harms) and _is_first(period) for period in cell.periods)
     if starting:

@@ -6,11 +6,13 @@ line are its characters, one for each step of time; see `harms.marks`.
 
 from collections import Counter
 from collections.abc import Sequence
+from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.cells.user_names import short_region, users_text
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.series import ClassCounts, series_of
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.series import ClassCounts, series_in
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import STEPS, UserGroup
@@ -31,8 +33,8 @@ class UserStrips:
     def __init__(self, runs: Sequence[Summary]) -> None:
         self._seeds: list[_Seed] = []
         for run in runs:
-            if run.impact and (series := series_of(run, STEPS)):
-                self._seeds.append(_Seed(series, run.impact))
+            if run.impact and (evidence := stored_evidence(Path(run.dir))):
+                self._seeds.append(_Seed(series_in(evidence, run.impact, STEPS), run.impact))
         all_series = (seed.series for seed in self._seeds)
         self._users = sorted({series.facts.users[group] for series in all_series for group in series.measured_groups})
         self.is_readable = bool(self._seeds)

@@ -4,6 +4,7 @@ import json
 import math
 import time
 from collections import Counter
+from pathlib import Path
 
 import pytest
 from support.command import splitbrain, write
@@ -16,7 +17,8 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_metrics import live_metrics
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
 from splitbrain.experiments.results.store import find_run
@@ -166,7 +168,7 @@ def test_the_live_dashboard_of_a_run_on_ray_ends_with_its_stale_reads(tmp_path, 
     curves = {(curve.labels["region"], curve.labels["op"]): curve for curve in view.panels()["Stale reads"]}
     start_s = due_by_second(server, run, at_s=time.time())[1]
     drawn = {math.floor(round(time_s - start_s, 3)): share for time_s, share in curves["eu-west-1", "read"].points}
-    strips = series_of(run.summary, 8, Span(0, 8 * SECOND))
+    strips = series_in(stored_evidence(Path(run.summary.dir)), run.summary.impact, 8, Span(0, 8 * SECOND))
     shown = shares_of(strips, run.summary.impact, [strips.facts.users.index(("eu-west-1", "set", "read"))])
     assert drawn == pytest.approx({step + 1: shown.stale[step] for step in range(8) if shown.has_requests[step]})
     assert max(drawn.values()) > 0.5

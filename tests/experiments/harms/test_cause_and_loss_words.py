@@ -8,7 +8,7 @@ from support.stores.made_harms import grave
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.define.plan import PartPlan, WorkloadPlan
 from splitbrain.experiments.results.harms.cells.cause_words import cause_text
-from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
+from splitbrain.experiments.results.harms.cells.phrases import grave_text
 from splitbrain.experiments.results.store.harms import Cause
 
 

@@ -1,7 +1,7 @@
 """Each count of a cell is a median over the seeds, on made-up runs."""
 
 import pytest
-from support.stores.made_harms import grave, harm, run
+from support.stores.made_harms import grave, harm, on_topic, run
 
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.cells.statements import grave_statements
@@ -25,7 +25,7 @@ def texts(result):
 
 
 def test_the_count_of_failures():
-    failures = cell(lambda size, other: [harm(seconds=size, count=10 * other)]).on("failed")
+    failures = on_topic(cell(lambda size, other: [harm(seconds=size, count=10 * other)]), "failed")
     assert (failures.harm.count, failures.total) == (50, 50)
 
 

@@ -26,7 +26,7 @@ def run_with(waits_ms, *, more=(), calls=(), model="messages", **fields):
 
 
 def requests_in(run):
-    (requests,) = deliveries_in(run).requests.values()
+    (requests,) = deliveries_in(run).values()
     return requests
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
-from support.stores.made_harms import failover, grave, harm, result, run, under_row
+from support.stores.made_harms import failover, grave, harm, on_topic, result, run, under_row
 
 from splitbrain.experiments.results.harms.cells import design_cell
 from splitbrain.experiments.results.harms.cells.design_cell import whole
@@ -81,7 +81,7 @@ def test_the_typical_run_is_the_middle_one_or_the_worse_of_two(lengths_s, typica
 @pytest.mark.parametrize("harmed", [1, 2, 4])
 def test_a_topic_counts_the_runs_that_have_it(harmed):
     cell = whole([run(harm()) if seed < harmed else run() for seed in range(4)])
-    failures = cell.on("failed")
+    failures = on_topic(cell, "failed")
     assert failures.runs == harmed
 
 

@@ -137,7 +137,7 @@ def test_a_message_is_in_time_within_the_margin_after_its_usual_wait(sent_ms, ta
     if taken_ms:
         takes.append(taken(taken_ms, sent_ms))
     run = recording(sends, events=takes, model="messages", faults=FAULTS, late_margins_ns={"register": 500 * MS})
-    (requests,) = deliveries_in(run).requests.values()
+    (requests,) = deliveries_in(run).values()
     assert (requests.answered[-1], requests.served[-1]) == (taken_ms is not None, is_served)
 
 

@@ -246,7 +246,7 @@ def test_a_message_waits_from_its_send_until_a_consumer_first_has_it(queue):
     takes = [one for one in recording.events if isinstance(one.event, CallBegan) and one.event.function == "take"]
     sends = [one for one in recording.history if one.function == "send" and one.outcome == "ok"]
     expected = [(one.invoke_ns, min(t.time_ns for t in takes if t.event.value == one.value)) for one in sends]
-    rows = merged(list(deliveries_in(recording).requests.values()))
+    rows = merged(list(deliveries_in(recording).values()))
     assert list(zip(rows.due_ns, rows.ended_ns, strict=True)) == [one for one in expected if one[0] >= takes[0].time_ns]
     assert {harm.kind for harm in delivery_harms(queue)} == {"slow"}
     assert losses(queue) == ()
@@ -264,7 +264,7 @@ def test_messages_that_had_the_time_are_never_delivered_and_the_latest_count_as_
     text = QUEUE.replace("1500ms", "0s") + "chaos: [{at: 2s, for: 3s, kill: {nodes: handler}}]"
     recording = recording_of(stored(tmp_path, text))
     cut = replace(recording, end_ns=4 * 10**9, events=[one for one in recording.events if one.time_ns < 4 * 10**9])
-    rows = merged(list(deliveries_in(cut).requests.values()))
+    rows = merged(list(deliveries_in(cut).values()))
     waiting = rows.where(~rows.answered)
     assert set(waiting.errors) == {NEVER_DELIVERED}
     assert waiting.due_ns[~waiting.served].max() < 3.5e9

@@ -7,8 +7,8 @@ from support.stores.made_harms import EVERYONE, failover, grave, run, users
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.design_cell import whole
+from splitbrain.experiments.results.harms.cells.medians import worst_losses
 from splitbrain.experiments.results.harms.cells.statements import passed_checks
-from splitbrain.experiments.results.harms.cells.worst_run import worst_losses
 from splitbrain.experiments.results.store.harms import Cause, Exit, FirstStartLoss, InjectedStep, StepRow
 from splitbrain.experiments.views.periods.details import first_start_losses
 

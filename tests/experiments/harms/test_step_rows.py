@@ -1,6 +1,7 @@
 """Which steps share a row, how rows are titled, and how those of different schedules are matched."""
 
 import pytest
+from support.stores.made_harms import on_topic
 
 import splitbrain
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
@@ -81,8 +82,8 @@ def test_a_closed_loop_has_its_outage_and_all_its_lost_throughput(rows_of):
     chaos = [{"together": [{"pause": "n1", "for": "4s"}, {"pause": "n2", "for": "1500ms"}], "at": "2s"}]
     (row,) = rows_of(chaos, cluster=cluster, workload=workload, duration="9s", max_affected="all")
     result = row.cells[0].design_cell
-    assert result.on("outage").harm.length_ms == pytest.approx(1_500, abs=200)
-    assert result.on("slow").harm.length_ms == pytest.approx(2_500, abs=200)  # the rest of the 4 s
+    assert on_topic(result, "outage").harm.length_ms == pytest.approx(1_500, abs=200)
+    assert on_topic(result, "slow").harm.length_ms == pytest.approx(2_500, abs=200)  # the rest of the 4 s
 
 
 def test_steps_are_matched_whatever_their_order_in_the_file(rows_of):
@@ -121,7 +122,7 @@ def test_a_time_without_requests_does_not_join_two_outages(rows_of):
         {"phases": phases, "timeout": "300ms"},
     )
     first, *_ = rows_of(chaos, workload={"register": workload}, duration="12s", max_affected="all")
-    assert first.cells[0].design_cell.on("outage").harm.length_ms < 2_000
+    assert on_topic(first.cells[0].design_cell, "outage").harm.length_ms < 2_000
 
 
 def test_a_step_that_no_request_met_is_not_called_harmless(rows_of):
@@ -140,5 +141,6 @@ def test_a_harm_that_follows_one_heal_and_ends_with_another_belongs_to_the_fault
     keys = {"cluster": {"nodes": 6}, "system": {"dynamo": {"like": "cassandra"}}, "workload": workload}
     keys |= {"duration": "14s", "warm_up": "2s", "max_affected": "all"}
     wipe, pause = step("wipe", "n2", 4, "4s"), step("pause", "n5", 7, "3s")
-    assert [row.cells[0].design_cell.on("slow") is None for row in rows_of([wipe], **keys)] == [True]
-    assert [row.cells[0].design_cell.on("slow") is None for row in rows_of([wipe, pause], **keys)] == [True, False]
+    assert [on_topic(row.cells[0].design_cell, "slow") is None for row in rows_of([wipe], **keys)] == [True]
+    rows = rows_of([wipe, pause], **keys)
+    assert [on_topic(row.cells[0].design_cell, "slow") is None for row in rows] == [True, False]

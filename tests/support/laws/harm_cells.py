@@ -1,8 +1,10 @@
 """The laws of cells: each step has its row, no long outage is missed, and no lost throughput is drawn as fine."""
 
 from itertools import pairwise
+from pathlib import Path
 
-from splitbrain.experiments.results.harms.series import series_of
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.views.strips.marks import FINE, marks_of
 
 WINDOW_MS = 2_000
@@ -51,7 +53,9 @@ def unstated_outages(run):
 def lost_throughput_drawn_as_fine(run):
     """No window in which a closed loop got a third fewer answers than in any usual one is drawn as fine."""
     begin_ms, end_ms = run.history.begin_ms, run.history.end_ms
-    series = series_of(run.summary, int((end_ms - begin_ms) // WINDOW_MS))
+    series = series_in(
+        stored_evidence(Path(run.summary.dir)), run.summary.impact, int((end_ms - begin_ms) // WINDOW_MS)
+    )
     window_ms = (end_ms - begin_ms) / series.answers.shape[1]
     for name in filter(run.is_closed, (workload["name"] for workload in run.file["workload"])):
         groups = {index: group for index, group in enumerate(series.facts.users) if group.workload == name}

@@ -62,3 +62,8 @@ def under_row(row, *runs):
     match = {index: RunRow(one, row, None, [], {}) for index, one in enumerate(runs)}
     (cell,) = under_step(match, [runs])
     return cell
+
+
+def on_topic(cell, topic):
+    """What a design's cell states on a topic; None if no run has it, or if the runs can't tell."""
+    return next((harms for harms in cell.topics if harms.topic == topic and not harms.harm.is_unknown), None)

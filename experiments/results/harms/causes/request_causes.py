@@ -141,9 +141,8 @@ def _causes_of_operations(plan: Plan, recording: Recording) -> Iterator[tuple[Op
     """Each operation whose server was silent or starting, with the ns for which that held, and the cause."""
     if not is_ever_impaired(plan, recording):
         return
-    from splitbrain.experiments.results.harms.causes.silences import (
-        Silences,  # lazy: it takes a fault to silence a server
-    )
+    # lazy: it takes a fault to silence a server
+    from splitbrain.experiments.results.harms.causes.silences import Silences
     from splitbrain.experiments.results.harms.causes.starts import failed_at_starts
 
     yield from Silences(plan, recording, states_of(plan, recording))

@@ -22,9 +22,8 @@ def starts_of(plan: Plan, recording: Recording) -> Iterator[tuple[NodeId, Span]]
     """
     lengths_ns = _planned_lengths_ns(plan, recording)
     # A real server's start has no planned length. It gets one that outlasts the run, so that only an event ends it.
-    whole_run_ns = recording.end_ns
     real_servers = [observed.node for observed in of_kinds(recording.events, Answering)]
-    lengths_ns |= dict.fromkeys(real_servers, whole_run_ns)
+    lengths_ns |= dict.fromkeys(real_servers, recording.end_ns)
     if not lengths_ns:
         return
     starts: dict[NodeId, Span] = {}

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from functools import cache
 from itertools import chain, pairwise
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup
@@ -21,6 +21,8 @@ from splitbrain.experiments.results.harms.causes.conditions import Ability, Cond
 from splitbrain.experiments.results.harms.causes.leaders import LeaderChange, Leaders, changes_of
 from splitbrain.experiments.results.store.harms import OutageKind
 
+_Period: TypeAlias = tuple[Span, Condition]  # a time in which nothing changes for a service
+
 _GRAVEST_FIRST: tuple[OutageKind, ...] = ("no_server", "no_leader", "too_few_replicas")
 
 
@@ -33,13 +35,6 @@ class ServiceState(NamedTuple):
     answering: Nodes | None  # the servers that can answer, such as the leader; None: the record does not show
     short_keys: Set[tuple[int, Level]] = frozenset()  # if only some keys lack replicas: their partitions and levels
     stalled_leaders: Nodes = frozenset()  # if it lacks a leader only because their disks finish no write
-
-
-class _Period(NamedTuple):
-    """A time in which nothing changes for a service."""
-
-    span: Span
-    condition: Condition
 
 
 def states_of(plan: Plan, recording: Recording) -> dict[str, list[ServiceState]]:
@@ -106,7 +101,7 @@ def _periods(conditions_by_ns: Mapping[int, Condition], changes_ns: Iterable[int
     condition = Condition()
     for span in map(Span._make, pairwise([*begins_ns, end_ns])):
         condition = conditions_by_ns.get(span.begin_ns, condition)
-        periods.append(_Period(span, condition))
+        periods.append((span, condition))
     return periods
 
 

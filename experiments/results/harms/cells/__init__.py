@@ -11,13 +11,13 @@ The numbers
   matching.py        which steps of several runs belong together
   run_cell.py        what a cell covers of one run, sorted into topics
   design_cell.py     a cell over all runs of a design
-  medians.py         each of its counts is a median (worst_run.py: when that is not enough)
+  medians.py         each of its counts is a median
   unanswered.py      a run's times without answers, as one length
   loss_proof.py      what its runs prove about lost writes
 
 The words
   statement.py       one thing that a table's cell says
-  statements.py      those on checks, losses, problems and untested steps (grave_phrases.py: their words)
+  statements.py      those on checks, losses, problems and untested steps
   phrases.py         for one harm
   cause_words.py     for causes, HTTP replies and exits
   words.py           for users, lengths of time and latencies

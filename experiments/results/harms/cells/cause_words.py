@@ -20,12 +20,8 @@ def cause_text(cause: Cause, plan: Plan | None = None) -> str:
         return f"{cause_text(replace(cause, has_slow_start=False), plan)}; then a slow restart"
     of_service = f" of {cause.service}" if cause.service else ""
     match cause.kind:
-        case "no_leader" if cause.is_cut_off:
-            return f"no leader{of_service} in reach"
-        case "no_server" if cause.is_cut_off:
-            return f"no server{of_service} in reach"
-        case "too_few_replicas" if cause.is_cut_off:
-            return f"too few replicas{of_service} in reach"
+        case "no_leader" | "no_server" | "too_few_replicas" if cause.is_cut_off:
+            return f"{cause.kind.replace('_', ' ')}{of_service} in reach"
         case "no_leader" if cause.stalled_leaders:
             stay = "stay leaders" if len(cause.stalled_leaders) > 1 else "stays leader"
             return f"{some(cause.stalled_leaders)} {stay}{of_service}"
@@ -111,18 +107,19 @@ def first_start_note(losses: Sequence[FirstStartLoss]) -> str:
     )
 
 
-def outage_text(outage: Outage, *, has_length: bool = True, is_short: bool = False) -> str:
-    """`no leader with a quorum for 15 s`, or in short `no leader for 15 s`. A failover is `new leader after 1.2 s`."""
+def outage_text(outage: Outage) -> str:
+    """`no leader for 15 s`, `too few replicas for some keys for 2 s`. A failover is `new leader after 1.2 s`."""
     of_service = f" of {outage.service}" if outage.service else ""
+    length = time_text(outage.length_ms)
     if outage.is_failover:
-        return f"new leader{of_service} after {time_text(outage.length_ms)}"
-    text = cause_text(outage.cause)
-    if is_short and outage.kind == "no_leader" and not outage.stalled_leaders:
-        text = f"no leader{of_service}"
+        return f"new leader{of_service} after {length}"
+    text = f"no leader{of_service}" if lacks_leader(outage) else cause_text(outage.cause)
     if outage.is_of_some_keys:
         text += " for some keys"
-    if has_length:
-        text += f" for {time_text(outage.length_ms)}"
-        text += " in all" if outage.bursts > 1 else ""
-        text += to_the_end(outage.lasts_to_end)
-    return text
+    text += f" for {length} in all" if outage.bursts > 1 else f" for {length}"
+    return text + to_the_end(outage.lasts_to_end)
+
+
+def lacks_leader(outage: Outage) -> bool:
+    """Whether no server was the leader during an outage. One that kept its role and could not write does not count."""
+    return outage.kind == "no_leader" and not outage.stalled_leaders

@@ -95,13 +95,6 @@ class DesignCell:
 
         return loss_by_item["record"] if counts_by_run("record") == counts_by_run("message") else None
 
-    def on(self, topic: Topic) -> TopicHarms | None:
-        """What the cell states on a topic; None if no run has it, or if the runs can't tell."""
-        for topic_harms in self.topics:
-            if topic_harms.topic == topic and not topic_harms.harm.is_unknown:
-                return topic_harms
-        return None
-
     @property
     def worst_first(self) -> list[TopicHarms]:
         """The cell's topics without the unknown ones: first the grave ones, then the others by falling severity."""

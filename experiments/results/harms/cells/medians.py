@@ -1,9 +1,10 @@
 """Makes one statement of a cell from the same one in several runs.
 
-Each count is the median over the runs that have it. If some don't, the cell says so: `in 2 of 5 runs`.
+Each count is the median over the runs that have it. If some don't, the cell says so: `in 2 of 5 runs`. A run that is
+far worse than the median is stated beside it.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator
 from math import ceil
 from statistics import median
 from typing import NamedTuple
@@ -13,6 +14,11 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.harms.cells.run_cell import RunTopic
 from splitbrain.experiments.results.store.harms import Harm, Topic
+
+# How far the worst run must exceed the median to be stated beside it.
+WORST_FACTOR = 1.5  # for a loss or a time without answers
+WORST_EXCESS_MS = 500  # a time must also be so much longer, since short ones vary much by chance
+WORST_FAILURES_FACTOR = 2  # failures must also be `FEW` more than that: beside a median of 10, at least 25
 
 
 class TopicHarms(NamedTuple):
@@ -38,7 +44,12 @@ class TopicHarms(NamedTuple):
 
     @property
     def harm(self) -> Harm:
-        return median_harm([in_run.harm for in_run in self.by_run])
+        """The middle one of the runs' worst harms, with the median of their counts."""
+        harms = sorted((in_run.harm for in_run in self.by_run), key=lambda harm: harm.count)
+        counts = [harm.count for harm in harms]
+        spread = over_seeds(counts, (harm.is_lower_bound for harm in harms))
+        is_lower_bound = spread is not None and spread.median_is_bound
+        return replace(harms[len(harms) // 2], count=median_count(counts), is_lower_bound=is_lower_bound)
 
     @property
     def total(self) -> int:
@@ -50,15 +61,17 @@ def median_count(counts: Iterable[int]) -> int:
     return ceil(median(counts))
 
 
-def median_harm(harms: Sequence[Harm]) -> Harm:
-    """The middle one of some runs' harms, with the median of their counts."""
-    counts = [harm.count for harm in harms]
-    spread = over_seeds(counts, (harm.is_lower_bound for harm in harms))
-    middle = sorted(harms, key=lambda harm: harm.count)[len(harms) // 2]
-    return replace(middle, count=median_count(counts), is_lower_bound=spread is not None and spread.median_is_bound)
-
-
 def is_in_most(holds_by_run: Iterable[bool]) -> bool:
     """Whether something holds in over half of the runs."""
     holds = list(holds_by_run)
     return 2 * holds.count(True) > len(holds)
+
+
+def worst_losses(topics: Iterable[TopicHarms]) -> Iterator[RunTopic]:
+    """For each known loss or doubling among some topics, that of the worst run, if it is far more than the median."""
+    for loss in topics:
+        if loss.topic not in ("lost", "doubled") or loss.harm.is_unknown:
+            continue
+        worst = max(loss.by_run, key=lambda in_run: in_run.harm.count)
+        if worst.harm.count >= WORST_FACTOR * loss.harm.count:
+            yield worst

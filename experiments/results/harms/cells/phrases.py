@@ -1,25 +1,17 @@
-"""Puts one harm into words, for `Harm.text`.
+"""Puts one harm into words: for `Harm.text`, and for the cells that state a failed check, a loss or a double.
 
 A harm's `slot` is its `kind`, except that refusals, which are of the kind `failed`, have the slot `refused`.
 """
 
 from collections.abc import Collection
 
-from splitbrain.experiments.measure.metric_titles import short_value
-from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
 from splitbrain.experiments.results.harms.cells.user_names import singular
-from splitbrain.experiments.results.harms.cells.words import (
-    FEW,
-    Whom,
-    lengths_text,
-    readers_of,
-    spaced,
-    whom,
-)
+from splitbrain.experiments.results.harms.cells.words import FEW, Whom, readers_of, some, spaced, to_the_end, whom
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import number_text, time_text
+from splitbrain.experiments.text.amounts import number_text, share_text, time_text
+from splitbrain.experiments.text.plurals import counted
 
 
 def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = False) -> str:
@@ -34,7 +26,7 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = F
     named = readers_of(harm.users, everyone) if harm.kind == "stale" else whom(harm.users, everyone)
     if harm.is_unknown:
         return f"too few {named.requests or 'requests'} to tell"
-    when = _time_without_length(harm, is_usual=is_usual) or lengths_text(harm)
+    when = _time_text(harm, is_usual=is_usual)
     if harm.is_total and harm.slot != "refused":
         waited = f"; {harm.waited:,} slow" if harm.waited else ""
         return spaced("no answers", named.as_receivers, when, f"({harm.count:,} {harm.slot}{waited})")
@@ -56,6 +48,34 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = F
     return text
 
 
+def grave_text(harm: Harm) -> str:
+    """The phrase for a failed check, or for doubled or lost items: `2 messages doubled`."""
+    if harm.kind == "check":
+        return _check_text(harm)
+    if harm.kind == "doubled":
+        return f"{counted(harm.count, harm.item)} doubled"
+    return _loss_text(harm)
+
+
+def _check_text(harm: Harm) -> str:
+    if harm.is_unknown:
+        return f"check {harm.check} is unknown"
+    if harm.is_expected:
+        return f"check {harm.check} fails, as expected"
+    return f"check {harm.check} fails"
+
+
+def _loss_text(harm: Harm) -> str:
+    items = counted(harm.count, harm.item)
+    if harm.is_unknown:
+        return f"{items} may be lost" if harm.count else f"unknown if {harm.item}s are lost"
+    if harm.lacking:
+        return f"{items} missing on {some(harm.lacking)}"
+    if harm.is_lower_bound:
+        items = f"at least {items}"
+    return f"{items} overwritten concurrently" if harm.is_overwritten else f"{items} lost"
+
+
 def _has_less_throughput(harm: Harm) -> bool:
     """Whether a harm cost a closed loop so much throughput that its phrase states the rates."""
     if harm.usual_throughput_ops_s is None:  # an open loop
@@ -72,7 +92,7 @@ def _is_stated_as_count(harm: Harm) -> bool:
 def _requests_text(harm: Harm, named: Whom, when: str) -> str:
     """The harmed requests: `23% of writes in eu fail for 9 s`, `all slow in ap throughout`, `2 reads stale`."""
     requests, where = named
-    share = "all" if harm.share == 1 else short_value("availability", harm.share or 0)
+    share = "all" if harm.share == 1 else share_text(harm.share or 0)
     if harm.count == 1:
         subject = f"1 {singular(requests or 'requests')}"
     elif _is_stated_as_count(harm):
@@ -88,15 +108,18 @@ def _requests_text(harm: Harm, named: Whom, when: str) -> str:
     return f"{text} {when}"
 
 
-def _time_without_length(harm: Harm, *, is_usual: bool) -> str:
-    """The words that can replace a harm's length; empty if the phrase must state it."""
+def _time_text(harm: Harm, *, is_usual: bool) -> str:
+    """How long a harm lasted: `throughout`, `to the end`, `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
     if harm.is_throughout and is_usual:
         return "throughout"
-    if harm.is_total:  # its length is its main number
-        return ""
-    if harm.lasts_to_end:
-        return "to the end" if harm.bursts == 1 else ""
-    return "throughout" if harm.is_throughout else ""
+    if not harm.is_total:  # the length of a total outage is its main number
+        if harm.lasts_to_end and harm.bursts == 1:
+            return "to the end"
+        if harm.is_throughout and not harm.lasts_to_end:
+            return "throughout"
+    length = time_text(harm.length_ms or 0)
+    text = f"in {harm.bursts:,} bursts, {length} in all" if harm.bursts > 1 else f"for {length}"
+    return text + to_the_end(harm.lasts_to_end)
 
 
 def _verb(harm: Harm) -> str:

@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
+from splitbrain.experiments.results.harms.cells.medians import worst_losses
+from splitbrain.experiments.results.harms.cells.phrases import grave_text
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.cells.worst_run import worst_losses
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store.harms import Outage
 from splitbrain.experiments.results.store.summary import StepRecord, Summary
+from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
 
 NOT_TESTED = "not tested"
@@ -42,11 +42,6 @@ def untested_count(cases: Iterable[Sequence[Run]]) -> str:
     return f", {counted(untested, 'case')} {NOT_TESTED}" if untested else ""
 
 
-def lacks_leader(outage: Outage) -> bool:
-    """Whether no server was the leader during an outage. One that kept its role and could not write does not count."""
-    return outage.kind == "no_leader" and not outage.stalled_leaders
-
-
 def problems(runs: Sequence[Run]) -> list[Statement]:
     """Each reason for which the harms of some runs can't be trusted."""
     runs_by_problem = Counter(_problem(summary) for _, summary in runs)
@@ -72,7 +67,24 @@ def untested_statement(steps_by_run: Sequence[Sequence[StepRecord]]) -> Statemen
     if not untested:
         return None
     text = NOT_TESTED + words.in_runs(len(untested), len(steps_by_run))
-    return Statement(text, "untested", note=words.untested_note(untested[0]))
+    return Statement(text, "untested", note=_untested_note(untested[0]))
+
+
+def _untested_note(steps: Sequence[StepRecord]) -> str:
+    """A footnote on why some steps of a schedule were not tested, and what to add to the file.
+
+    Of the steps with the same outcome and remedy, it describes the first and counts the others.
+    """
+    steps_by_reason: dict[tuple[str, str], list[StepRecord]] = {}
+    for step in steps:
+        steps_by_reason.setdefault((step.outcome, step.remedy), []).append(step)
+    texts = []
+    for first, *others in steps_by_reason.values():
+        text = first.text
+        if others:
+            text += f" (and {counted(len(others), 'more step')})"
+        texts.append(text)
+    return short_lists(". Also, ".join(texts))
 
 
 def passed_checks(summaries: Sequence[Summary]) -> list[Statement]:

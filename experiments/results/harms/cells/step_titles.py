@@ -71,8 +71,7 @@ def _short_title(match: Match) -> str:
     """The names that the file gives to a row's steps if all have one, or else the row's full title."""
     labels = []
     for row in match.values():
-        plan, _ = row.run
-        written = steps_by_key(plan.chaos)
+        written = steps_by_key(row.run.plan.chaos)
         labels += [written[step.key].label if step.key in written else "" for step in row.row.steps]
     return _listed_once(labels) if all(labels) else row_title(match)
 
@@ -109,15 +108,15 @@ def _step_title(name: str, in_runs: Sequence[tuple[Run, InjectedStep]]) -> str:
     or else                                        only its name
     """
     if name == LOAD_CHANGE:
-        return _load_title([plan for (plan, _), _ in in_runs])
-    written = [steps_by_key(plan.chaos).get(step.key) for (plan, _), step in in_runs]
+        return _load_title([run.plan for run, _ in in_runs])
+    written = [steps_by_key(run.plan.chaos).get(step.key) for run, step in in_runs]
     is_named = any(step and step.label for step in written)
-    titles_by_run = [_fault_titles(run, step) for run, step in in_runs]
-    same_titles = _if_all_same(titles_by_run)
+    bars_by_run = [_bars(run, step) for run, step in in_runs]
+    same_titles = _if_all_same(tuple(dict.fromkeys(bar.title for bar in bars)) for bars in bars_by_run)
     if same_titles and len(same_titles) < MOST_NAMED:
         title = ", then ".join(same_titles)
         return f"{name}: {title}" if is_named and name not in title else title
-    written_title = _written_title(written, [bar for run, step in in_runs for bar in _bars(run, step)])
+    written_title = _written_title(written, [bar for bars in bars_by_run for bar in bars])
     if written_title is None:
         return name.replace("_", " ")
     is_named_like_fault = all(step and step.fault == name for step in written)
@@ -149,13 +148,8 @@ def _if_all_same(values: Iterable[Value]) -> Value | None:
     return distinct.pop() if len(distinct) == 1 else None
 
 
-def _fault_titles(run: Run, step: InjectedStep) -> tuple[str, ...]:
-    """What a step did in a run, in the words of the run's timeline: `n1 crashed`."""
-    return tuple(dict.fromkeys(bar.title for bar in _bars(run, step)))
-
-
 def _bars(run: Run, step: InjectedStep) -> list[FaultSteps]:
-    """The injections of a step in its run's timeline."""
+    """The injections of a step in its run's timeline. The title of each says what it did: `n1 crashed`."""
     _, summary = run
     if summary.effects is None or summary.effects.timeline is None:
         return []

@@ -6,6 +6,7 @@ For example, eu has no answers from 0 to 10 s, us from 0 to 9.5 s, and ap from 0
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.results.harms.severity import overlaps
 from splitbrain.experiments.results.store.harms import Harm, Impact, SpanMs
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -33,27 +34,18 @@ def longest_outage(harms: Iterable[Harm]) -> TimeWithoutAnswers | None:
     outages = [harm for harm in harms if harm.is_total]
     by_group = []
     for group in sorted({group for outage in outages for group in outage.users}):
-        own = [outage for outage in outages if group in outage.users]
-        spans_ms = sorted(span_ms for outage in own for span_ms in outage.spans_ms)
-        by_group.append(TimeWithoutAnswers(frozenset([group]), spans_ms, any(outage.lasts_to_end for outage in own)))
+        of_group = [outage for outage in outages if group in outage.users]
+        spans_ms = sorted(span_ms for outage in of_group for span_ms in outage.spans_ms)
+        lasts_to_end = any(outage.lasts_to_end for outage in of_group)
+        by_group.append(TimeWithoutAnswers(frozenset([group]), spans_ms, lasts_to_end))
     if not by_group:
         return None
 
     widest, *others = sorted(by_group, key=lambda time: -time.length_ms)
     least_ms = NEARLY_AS_LONG * widest.length_ms
     for other in others:
-        spans_ms = _overlaps(widest.spans_ms, other.spans_ms)
+        spans_ms = overlaps(widest.spans_ms, other.spans_ms)
         shared = TimeWithoutAnswers(widest.users | other.users, spans_ms, widest.lasts_to_end and other.lasts_to_end)
         if shared.length_ms >= least_ms:
             widest = shared
     return widest
-
-
-def _overlaps(spans_ms: Sequence[SpanMs], others_ms: Sequence[SpanMs]) -> list[SpanMs]:
-    """The times that both lists of spans cover."""
-    overlaps_ms = []
-    for begin_ms, end_ms in spans_ms:
-        for other_begin_ms, other_end_ms in others_ms:
-            if begin_ms < other_end_ms and other_begin_ms < end_ms:
-                overlaps_ms.append((max(begin_ms, other_begin_ms), min(end_ms, other_end_ms)))
-    return overlaps_ms

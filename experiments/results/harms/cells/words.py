@@ -8,12 +8,9 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.over_seeds import UNDER
 from splitbrain.experiments.results.harms.cells.user_names import requests_text, short_regions
-from splitbrain.experiments.results.store.harms import DELIVERY, Harm
-from splitbrain.experiments.results.store.summary import StepRecord
+from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import time_range_text, time_text
-from splitbrain.experiments.text.node_ranges import short_lists
-from splitbrain.experiments.text.plurals import counted
 
 FEW = 5  # of fewer requests, a phrase gives only the count, since their share or length would mean little
 APART = 1.5  # if one latency is so many times another, a phrase gives both
@@ -29,16 +26,12 @@ class Whom(NamedTuple):
     @property
     def as_receivers(self) -> str:
         """The words that follow `no answers`, such as `to writes in eu`."""
-        if not self.requests:
-            return self.where
-        return spaced(f"to {self.requests}", self.where)
+        return spaced(f"to {self.requests}" if self.requests else "", self.where)
 
     @property
     def after_noun(self) -> str:
         """The words that follow a noun like `outage`, such as `of writes in eu`."""
-        if not self.requests:
-            return self.where
-        return spaced(f"of {self.requests}", self.where)
+        return spaced(f"of {self.requests}" if self.requests else "", self.where)
 
 
 def spaced(*parts: str) -> str:
@@ -48,17 +41,12 @@ def spaced(*parts: str) -> str:
 
 def some(names: Sequence[str], joint: str = "and") -> str:
     """Lists names as in a sentence: `a, b and c`, or `a, b and 4 more` if they are too many."""
-    if not names:
-        return ""
-    if len(names) == 1:
-        return names[0]
+    if len(names) < 2:
+        return "".join(names)
     if len(names) > MOST_NAMED:
         listed = names[: MOST_NAMED - 1]
-        last = f"{len(names) - len(listed)} more"
-    else:
-        listed = names[:-1]
-        last = names[-1]
-    return f"{', '.join(listed)} {joint} {last}"
+        names = [*listed, f"{len(names) - len(listed)} more"]
+    return f"{', '.join(names[:-1])} {joint} {names[-1]}"
 
 
 def to_the_end(lasts_to_end: bool) -> str:
@@ -74,15 +62,6 @@ def in_runs(count: int, runs: int) -> str:
 def in_runs_entry(count: int, runs: int) -> str:
     """The short form for a table: `in 2/5 runs`; empty if the count is none or all of the runs."""
     return f"in {count}/{runs} runs" if 0 < count < runs else ""
-
-
-def lengths_text(harm: Harm) -> str:
-    """How long a harm lasted: `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
-    length = time_text(harm.length_ms or 0)
-    text = f"in {harm.bursts:,} bursts, {length} in all" if harm.bursts > 1 else f"for {length}"
-    if harm.lasts_to_end:
-        text += ", to the end"
-    return text
 
 
 def range_text(latencies_ms: Sequence[float], *, has_lag: bool = False, apart: float = APART) -> str:
@@ -205,20 +184,3 @@ def _which_regions(users: Collection[UserGroup], everyone: Collection[UserGroup]
     by_inclusion = short_regions(regions, all_regions)
     by_exclusion = f"all but {short_regions(other_regions, all_regions)}"
     return min(by_inclusion, by_exclusion, key=len)
-
-
-def untested_note(steps: Sequence[StepRecord]) -> str:
-    """A footnote on why some steps of a schedule were not tested, and what to add to the file.
-
-    Of the steps with the same outcome and remedy, it describes the first and counts the others.
-    """
-    steps_by_reason: dict[tuple[str, str], list[StepRecord]] = {}
-    for step in steps:
-        steps_by_reason.setdefault((step.outcome, step.remedy), []).append(step)
-    texts = []
-    for first, *others in steps_by_reason.values():
-        text = first.text
-        if others:
-            text += f" (and {counted(len(others), 'more step')})"
-        texts.append(text)
-    return short_lists(". Also, ".join(texts))

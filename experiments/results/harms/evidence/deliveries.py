@@ -31,15 +31,9 @@ NEVER_DELIVERED = "never delivered"
 WAITS_PER_DOUBLING = 16  # in a very long run, the waits at one index are within 5%
 
 
-class Deliveries(NamedTuple):
-    """What became of a run's acknowledged messages."""
-
-    requests: dict[Group, Requests]
-
-
 @once_per_history
-def deliveries_in(recording: Recording) -> Deliveries | None:
-    """None if a whole recording has no messages, or does not show when consumers get them."""
+def deliveries_in(recording: Recording) -> dict[Group, Requests] | None:
+    """Each group's acknowledged messages; None if the recording has none, or does not show when consumers get them."""
     if SENDS.keys().isdisjoint(recording.models.values()) or CallBegan in recording.unrecorded:
         return None
     with suppress(TypeError, LookupError):  # a user's class may give values of any shape
@@ -47,7 +41,7 @@ def deliveries_in(recording: Recording) -> Deliveries | None:
     return None
 
 
-def _deliveries(recording: Recording) -> Deliveries | None:
+def _deliveries(recording: Recording) -> dict[Group, Requests] | None:
     messages = _Messages(recording)
     waiting: dict[Value, Operation] = {}  # the sends of the messages that no consumer has got yet
     first_delivery_ns = None
@@ -61,13 +55,11 @@ def _deliveries(recording: Recording) -> Deliveries | None:
     # Without any delivery, only a fault in a system that is known to have consumers shows that some were due.
     if first_delivery_ns is None and not (recording.faults and EventTaken in (recording.system_events or ())):
         return None
-    if waiting and not waiting.keys().isdisjoint(
-        _messages_with_effect(recording)
-    ):  # some consumer works without `take`
-        return None
+    if waiting and not waiting.keys().isdisjoint(_messages_with_effect(recording)):
+        return None  # some consumer works without `take`
     for send in waiting.values():
         messages.add(send, got_ns=None)
-    return Deliveries(_requests_with_served(recording, messages, first_delivery_ns))
+    return _requests_with_served(recording, messages, first_delivery_ns)
 
 
 def _requests_with_served(

@@ -35,16 +35,6 @@ class _ExitKey(NamedTuple):
     status: int
 
 
-class _Step(NamedTuple):
-    """A step of the fault schedule."""
-
-    name: str
-    row: int
-
-
-_NO_STEP = _Step("", NO_ROW)
-
-
 def exits_of(recording: Recording, facts: Facts) -> Iterator[Exit]:
     """An `Exit` for each server, status and step that it followed. Those before the run are counted apart."""
     alike: dict[_ExitKey, list[Exit]] = {}
@@ -59,7 +49,7 @@ def exits_of(recording: Recording, facts: Facts) -> Iterator[Exit]:
             case ExitedAfterError(status=status) if seen.node in draining and status in CLEAN_STATUSES:
                 pass  # a planned stop during a fault of the disk
             case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
-                fault, row = _step_before(facts, seen.time_ns) if seen.time_ns > 0 else _NO_STEP
+                fault, row = _step_before(facts, seen.time_ns) if seen.time_ns > 0 else ("", NO_ROW)
                 server_exit = Exit(
                     server=recording.topology.name(seen.node),
                     status=status,
@@ -80,19 +70,19 @@ def first_start_losses(recording: Recording, facts: Facts) -> Iterator[FirstStar
     """Each loss of the files of a first start, in the row of its loss of power."""
     for seen in of_kinds(recording.events, FirstFilesLost):
         assert isinstance(seen.event, FirstFilesLost)
-        row = _step_before(facts, power_cut_ns(recording, seen.node, seen.time_ns)).row
+        _, row = _step_before(facts, power_cut_ns(recording, seen.node, seen.time_ns))
         log = _next_failure_log(recording, seen.node, seen.time_ns)
         # The runs of earlier releases have no paths, but only the finished text.
         files = _named_files(seen.event.paths, log) or seen.event.files
         yield FirstStartLoss(server=recording.topology.name(seen.node), files=files, row=row)
 
 
-def _step_before(facts: Facts, at_ns: int) -> _Step:
-    """The step that an event at some time follows. An event up to `SLACK_NS` before a step counts as after it."""
+def _step_before(facts: Facts, at_ns: int) -> tuple[str, int]:
+    """The name and the row of the step that an event follows, or precedes by at most `SLACK_NS`."""
     felt_ns = at_ns + SLACK_NS
     if felt_ns < (facts.disturbed_ns or 0):
-        return _NO_STEP
-    return _Step(facts.fault_before(felt_ns), facts.turns.row_at(felt_ns))
+        return "", NO_ROW
+    return facts.fault_before(felt_ns), facts.turns.row_at(felt_ns)
 
 
 def _next_failure_log(recording: Recording, node: NodeId, since_ns: int) -> str:

@@ -18,7 +18,7 @@ from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.measure.checkers.final_reads import final_reads_differ
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics.downtime import table_of
-from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import FAILED, Group, Requests
@@ -88,8 +88,7 @@ def _deliveries(recording: Recording, table: Table) -> Mapping[Group, Requests]:
         return {}
     from splitbrain.experiments.results.harms.evidence.deliveries import deliveries_in  # lazy: few runs have messages
 
-    deliveries = deliveries_in(recording)
-    return deliveries.requests if deliveries else {}
+    return deliveries_in(recording) or {}
 
 
 def _may_have_other_causes(plan: Plan, recording: Recording) -> bool:
@@ -124,6 +123,11 @@ def evidence_of_requests(
 ) -> Evidence:
     """The evidence without outages and losses, which is enough to classify requests."""
     requests, distinct_errors, distinct_causes = _request_columns(requests_by_group, causes_by_group)
+    planned = {}
+    for step, occurrence, fault in numbered(recording.faults):
+        planned[fault_label(step, occurrence)] = Planned(
+            fault.key, fault.planned_ns, is_command=fault.traits.is_command, heal_took_ns=fault.heal_took_ns
+        )
     facts = Facts(
         span=table.span,
         faults=_faults_and_load_changes(recording, table),
@@ -134,9 +138,7 @@ def evidence_of_requests(
         causes=distinct_causes,
         outages=(),
         losses=None,
-        planned={
-            fault_label(step, occurrence): _planned(fault) for step, occurrence, fault in numbered(recording.faults)
-        },
+        planned=planned,
         idle_spans={name: tuple(map(Span._make, spans)) for name, spans in recording.idle_spans.items()},
     )
     return Evidence(facts, requests)
@@ -184,21 +186,10 @@ def _faults_and_load_changes(recording: Recording, table: Table) -> tuple[FaultS
     return tuple(sorted(faults, key=lambda fault: fault.span.begin_ns))
 
 
-def _planned(fault: FaultRecord) -> Planned:
-    return Planned(
-        key=fault.key,
-        at_ns=fault.planned_ns,
-        is_command=fault.traits.is_command,
-        heal_took_ns=fault.heal_took_ns,
-    )
-
-
 def _with_replies_and_exits(facts: Facts, plan: Plan, recording: Recording) -> Facts:
     """Adds what real servers replied and when they exited. A loss gets the 404 that may explain it."""
-    from splitbrain.experiments.results.harms.evidence.exits import (  # lazy: only real servers have these
-        exits_of,
-        first_start_losses,
-    )
+    # lazy: only real servers have these
+    from splitbrain.experiments.results.harms.evidence.exits import exits_of, first_start_losses
     from splitbrain.experiments.results.harms.evidence.replies import first_replies, nothing_found
 
     replies = tuple(first_replies(plan, recording))

@@ -145,8 +145,8 @@ def _missing_orders(judged: JudgedRun) -> Iterator["Missing"]:
     """The orders that the last reads lack. A failed check proves their loss."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
-        orders = _result(read)[0]  # the result is the orders, and then their events
-        return _not_among(orders, writes, read)
+        result: Any = read.result  # the orders, and then their events
+        return _not_among(result[0], writes, read)
 
     for write, fate in _of_services(judged.recording, "orders", lacked):
         is_proven = fate == "unproven" and judged.has_check_found_loss
@@ -157,7 +157,8 @@ def _missing_events(judged: JudgedRun) -> Iterator["Missing"]:
     """The orders that were kept, but whose events are missing."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
-        orders, events = map(set, _result(read))
+        result: Any = read.result
+        orders, events = map(set, result)
         return (write for write in _not_among(events, writes, read) if write.value in orders)
 
     return _of_services(judged.recording, "orders", lacked)
@@ -165,11 +166,6 @@ def _missing_events(judged: JudgedRun) -> Iterator["Missing"]:
 
 def _of_model(recording: Recording, model: str) -> Sequence[Operation]:
     return Sample(recording, recording.history).of_model(model) or ()
-
-
-def _result(read: Operation) -> Any:
-    """A read's result, of whatever shape its workload gives it."""
-    return read.result
 
 
 def _not_among(values: Any, writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import suppress
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -25,11 +25,15 @@ def with_differing_reads(impact: Impact, plan: Plan, recording: Recording, metri
 
 
 def _lacking(judged: JudgedRun) -> Iterator[Lacking]:
-    topology = judged.recording.topology
+    """An entry for each kind of item of which some servers lack any, while others have them."""
     for item in ITEMS:
-        if item.is_written_in(judged.recording):
-            with suppress(*UNREADABLE):
-                if of_writes := [servers for _, servers in item.missing(judged) if isinstance(servers, frozenset)]:
-                    counts = Counter(server for servers in of_writes for server in servers)
-                    by_server = {topology.name(server): counts[server] for server in sorted(counts)}
-                    yield Lacking(item=item.name, count=len(of_writes), by_server=by_server)
+        if not item.is_written_in(judged.recording):
+            continue
+        try:
+            servers_by_write = [fate for _, fate in item.missing(judged) if isinstance(fate, frozenset)]
+        except UNREADABLE:
+            continue
+        if servers_by_write:
+            counts = Counter(chain.from_iterable(servers_by_write))
+            by_server = {judged.recording.topology.name(server): counts[server] for server in sorted(counts)}
+            yield Lacking(item=item.name, count=len(servers_by_write), by_server=by_server)

@@ -36,6 +36,7 @@ from splitbrain.experiments.measure.recording.pending_work import settle_times_i
 from splitbrain.experiments.measure.recording.services import of_workloads
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.losses.items import ITEMS, Item, JudgedRun, Metrics
+from splitbrain.experiments.results.harms.severity import grave_harm
 from splitbrain.experiments.results.store.harms import Harm, RowCount
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -104,7 +105,7 @@ def _doubt_about_unread_keys(recording: Recording, reads: Sequence[Operation]) -
     if unread_keys:
         for item in ITEMS:
             if item.is_written_in(recording):
-                return (_loss_of_count(item.name, count=0, is_unknown=True),)
+                return (grave_harm("lost", item=item.name, is_unknown=True),)
     return None
 
 
@@ -127,7 +128,7 @@ def _lost_records(recording: Recording) -> list[Harm]:
     """The committed records that the new leader of a log lacked. Its consumers may have got them before."""
     has_log = HighWatermark in (recording.system_events or ())
     count = sum(partition.lost for partition in progress(recording).partitions.values()) if has_log else 0
-    return [_loss_of_count("record", count)] if count else []
+    return [grave_harm("lost", item="record", count=count)] if count else []
 
 
 def _have_reads_shown_all_writes(recording: Recording, metrics: Metrics) -> bool:
@@ -200,14 +201,16 @@ class _Tally:
         first_ns, last_ns = self.times_ns.get(interval, (at_ns, at_ns))
         self.times_ns[interval] = min(first_ns, at_ns), max(last_ns, at_ns)
 
-    def harm(self, item: str, *, is_unknown: bool = False) -> Harm:
+    def harm(self, item: str) -> Harm:
         """The loss of these writes, of which there must be one at least.
 
         Its share is theirs among all that the same users had acknowledged in its spans.
         """
         spans = _joined(self.times_ns.values(), self._resolution_ns)
-        return replace(
-            _loss_of_count(item, self.count, is_unknown=is_unknown),
+        return grave_harm(
+            "lost",
+            item=item,
+            count=self.count,
             users=tuple(sorted(self.users)),
             share=self.count / _acknowledged(self.recording, self.users, spans),
             length_ms=sum(span.length_ns for span in spans) / 1e6,
@@ -222,7 +225,7 @@ def _harms(judged: JudgedRun, item: Item, tallies: Mapping["Fate", _Tally]) -> I
     if tallies["overwritten"].count:
         yield replace(tallies["overwritten"].harm(item.name), is_overwritten=True)
     if tallies["unknown"].count:
-        yield tallies["unknown"].harm(item.name, is_unknown=True)
+        yield replace(tallies["unknown"].harm(item.name), is_unknown=True)
 
 
 def _proven_loss(judged: JudgedRun, item: Item, *, lost: _Tally, unproven: _Tally) -> Harm | None:
@@ -239,7 +242,7 @@ def _proven_loss(judged: JudgedRun, item: Item, *, lost: _Tally, unproven: _Tall
     if not count:
         return None
     tally = unproven if not lost.count and unproven.count == count else lost
-    harm = tally.harm(item.name) if tally.count == count else _loss_of_count(item.name, count)
+    harm = tally.harm(item.name) if tally.count == count else grave_harm("lost", item=item.name, count=count)
     return replace(harm, acknowledged_by_row=tuple(map(RowCount._make, sorted(tally.counts_by_row.items()))))
 
 
@@ -295,18 +298,3 @@ def _acknowledged(recording: Recording, users: set[UserGroup], spans: Sequence[S
             if any(begin_ns <= at_ns < end_ns for begin_ns, end_ns in spans):
                 count += 1
     return count
-
-
-def _loss_of_count(item: str, count: int, *, is_unknown: bool = False) -> Harm:
-    """A loss of which only the count is known."""
-    return Harm(
-        kind="lost",
-        users=(),
-        share=None,
-        length_ms=None,
-        spans_ms=(),
-        cause=None,
-        count=count,
-        item=item,
-        is_unknown=is_unknown,
-    )

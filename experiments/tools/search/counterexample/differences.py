@@ -6,7 +6,7 @@ from typing import Literal, NamedTuple
 
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
-from splitbrain.experiments.results.harms.cells.grave_phrases import grave_text
+from splitbrain.experiments.results.harms.cells.phrases import grave_text
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.check_results import other_expectations
