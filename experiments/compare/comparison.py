@@ -330,26 +330,21 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return tuple(row for row in (*self.shown, *self.unshown_anomalies) if row.votes)
 
     @property
-    def decisive(self) -> tuple[MetricRow, ...]:
-        """The rows that decide the result: those that vote, and the cells of users that changed."""
-        return (*self.voting, *self.cells)
-
-    @property
     def worse(self) -> bool:
-        """Whether a verdict or a decisive metric became worse."""
+        """Whether a verdict, a metric that votes or a cell of users became worse."""
         return "worse" in self._words()
 
     @property
     def changed(self) -> bool:
-        """Whether a verdict or a decisive metric changed, for better or worse."""
+        """Whether a verdict, a metric that votes or a cell of users changed, for better or worse."""
         return not self._words().isdisjoint(CHANGES)
 
     def _words(self) -> set[str]:
-        """The classifications of all verdicts, decisive rows and sure changes of the cluster's outages."""
+        """The words of all verdicts, voting rows and cells of users, and of sure changes of the cluster's outages."""
         words: set[str] = set()
         for part in self.parts:
             words.update(row.word for row in part.judged)
-            words.update(row.word for row in part.decisive)
+            words.update(row.word for row in (*part.voting, *part.cells))
             for section in part.failovers:
                 changes = section.rows[0].changes
                 words.update(change.word for change in changes if change and change.certainty is Certainty.SURE)

@@ -11,6 +11,7 @@ from statistics import median
 from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.metrics.estimate import Values
+from splitbrain.experiments.compare.words import claim_of
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Comparison, Reference
@@ -49,10 +50,7 @@ def bounds_in(plans: Iterable[Plan], metric: str) -> set[Bound]:
 
 
 def _bound_in(line: str, metric: str) -> Bound | None:
-    try:
-        claim = expect.parse(line).claim
-    except ValueError:  # written in another release's grammar
-        return None
+    claim = claim_of(line)
     if not isinstance(claim, Comparison) or claim.operator in ("==", "!="):
         return None
     lower, higher = (claim.left, claim.right) if claim.operator in ("<", "<=") else (claim.right, claim.left)

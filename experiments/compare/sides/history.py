@@ -219,16 +219,14 @@ def _setting_text(name: str, before: Any, after: Any) -> str:
 
 def _axis_text(name: str, before: Sequence[Any], after: Sequence[Any]) -> str:
     """Such as `with nodes 7, without nodes 3`. Values that are too long are counted: `with chaos (2)`."""
+    added = [value for value in after if value not in before]
+    removed = [value for value in before if value not in after]
     phrases = []
-    for word, values in (("with", _lacking(after, before)), ("without", _lacking(before, after))):
+    for word, values in (("with", added), ("without", removed)):
         if values:
             text = _text_if_short(values) or f"({len(values)})"
             phrases.append(f"{word} {name} {text}")
     return ", ".join(phrases)
-
-
-def _lacking(values: Sequence[Any], others: Sequence[Any]) -> list[Any]:
-    return [value for value in values if value not in others]
 
 
 def _text_if_short(value: Any) -> str:

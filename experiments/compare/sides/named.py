@@ -178,12 +178,11 @@ def lost_among(store: Path, names: Sequence[str | Runs], sides: Sequence[Runs]) 
 def sides_named(store: Path, names: Sequence[str | Runs], *, group_by: str | None, baseline: str | None) -> list[Runs]:
     """The sides to compare, with the baseline first. A tag stands for its newest runs on each side."""
     sides = [_side_named(store, name) for name in names]
-    is_split = False
+    is_split = group_by is not None
     if group_by is not None:
         sides = sides or [_side_named(store, LAST_GROUP)]
         distinct_runs = {run.path: run for run in _runs_in(sides)}
         sides = grouped(distinct_runs.values(), dotted_path(group_by))
-        is_split = True
     elif baseline is None and (previous := _previous_group(store, names, sides)):
         sides.insert(0, _side_named(store, previous))
     elif len(sides) == 1:
@@ -238,8 +237,7 @@ def _with_baseline(store: Path, sides: Sequence[Runs], baseline: str, *, is_spli
     """The baseline, then the other sides. Unless the sides were split, the baseline may be other runs of the store."""
     matching = [side for side in sides if _is_called(side, baseline)]
     if matching:
-        others = [side for side in sides if side not in matching]
-        return matching + others
+        return matching + [side for side in sides if side not in matching]
     if is_split:
         raise _no_such_side(baseline, sides)
     return [_baseline_from_store(store, baseline, sides), *sides]

@@ -70,7 +70,7 @@ def replaced_settings(before: Sequence[StoredRun], after: Sequence[StoredRun]) -
     new = [_parameters_with_regions(run) for run in after]
     replaced = []
     for path in dict.fromkeys(chain(*old, *new)):
-        old_values, new_values = _distinct_values(path, old), _distinct_values(path, new)
+        old_values, new_values = _values_of_setting(path, old), _values_of_setting(path, new)
         if old_values and new_values and not any(value in old_values for value in new_values):
             values = {"a": _value_of_side(old_values), "b": _value_of_side(new_values)}
             replaced.append(Difference(path=path, kind="parameter", values=values))
@@ -84,13 +84,12 @@ def _parameters_with_regions(run: StoredRun) -> dict[str, Any]:
     return parameters(run) | {LATENCY: latency_text(cluster.latency), "cluster.regions": regions}
 
 
-def _distinct_values(path: str, of_each_run: Sequence[Mapping[str, Any]]) -> list[Any]:
+def _values_of_setting(path: str, of_each_run: Sequence[Mapping[str, Any]]) -> list[Any]:
     """The values of a setting in the runs that have its system or workload."""
     component = _component_of(path)
     values = []
     for settings in of_each_run:
-        has_component = component is None or path in settings or component in map(_component_of, settings)
-        if has_component and settings.get(path) not in values:
+        if component is None or path in settings or component in map(_component_of, settings):
             values.append(settings.get(path))
     return values
 
