@@ -8,7 +8,7 @@ from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
 
-Times: TypeAlias = NDArray[np.int64]
+Times: TypeAlias = NDArray[np.int64]  # in ns; in place of spans, the beginning and the end of each
 
 
 def length_ns(spans: Iterable[Span]) -> int:
@@ -40,7 +40,7 @@ def without(span: Span, others: Iterable[Span]) -> list[Span]:
     return [part for part in map(Span, edges_ns[::2], edges_ns[1::2]) if part.begin_ns < part.end_ns]
 
 
-def covers(spans: Sequence[Span], times_ns: Times) -> NDArray[np.bool_]:
+def covers(spans: Sequence[Span] | Times, times_ns: Times) -> NDArray[np.bool_]:
     """Which of some times lie in a span. The spans are in order, and don't overlap."""
     return np.asarray(np.ravel(spans).searchsorted(times_ns, "right") % 2 == 1)
 

@@ -63,7 +63,7 @@ def _late_seconds(evidence: Evidence) -> Iterator[LateTime]:
     facts, requests = evidence
     edges_ns = [*range(facts.span.begin_ns, facts.span.end_ns, SECOND), facts.span.end_ns]
     for second in map(Span._make, pairwise(edges_ns)):
-        due = requests.where(slice(*requests.due_ns.searchsorted(second)))
+        due = requests.due_in(second)
         if due.sizes.sum() < FEW:
             continue
         is_late = due.is_mostly_lag & (due.lag_ns >= LATE_NS)

@@ -8,9 +8,7 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS
 from splitbrain.experiments.results.impact.part import Part, beside_calm_run, compared, marked_of, workloads_of
 from splitbrain.experiments.results.impact.slow_limits import usual_wait
-from splitbrain.experiments.results.periods.latencies import (
-    slow_from_ns,
-)
+from splitbrain.experiments.results.periods.latencies import slow_from_ns
 from splitbrain.experiments.results.periods.marks import Kind, Users
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod

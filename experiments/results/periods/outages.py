@@ -157,10 +157,10 @@ class _Arrivals:
         """Whether one of their outages is clearly more than the known ones of their groups."""
         rest = union(part for group in self._users for part in without(outage, known[group]))
         rest_ns = length_ns(rest)
-        has_many_requests = len(self._users) == 1 and self._due_in(outage).sizes.sum() >= LONG_REQUESTS
+        has_many_requests = len(self._users) == 1 and self._requests.due_in(outage).sizes.sum() >= LONG_REQUESTS
         if rest == [outage] or (rest_ns >= LONG_NS and (self._is_closed_loop or has_many_requests)):
             return True
-        held = sum(_count_held(self._due_in(part), rest_ns) for part in rest)
+        held = sum(_count_held(self._requests.due_in(part), rest_ns) for part in rest)
         is_slow = rest_ns < LONG_NS and _mostly_take(self._after(outage), rest_ns / 2)
         return rest_ns >= LEAST_NS and held >= LEAST_REQUESTS and not is_slow
 
@@ -191,9 +191,6 @@ class _Arrivals:
         first, stop = self._all_ended_ns.searchsorted(span.begin_ns), self._requests.due_ns.searchsorted(span.end_ns)
         return int(first) + np.flatnonzero(self._requests.ended_ns[first:stop] >= span.begin_ns)
 
-    def _due_in(self, span: Span) -> RequestColumns:
-        return self._requests.where(slice(*self._requests.due_ns.searchsorted(span)))
-
     def _after(self, pause: Span) -> RequestColumns:
         first = self._requests.due_ns.searchsorted(pause.end_ns)
         return self._requests.where(slice(first, first + SIDE))
@@ -204,7 +201,7 @@ class _Arrivals:
         sides = before, self._after(pause)
         has_slow_side = any(_mostly_take(side, pause_ns / 2) for side in sides)
         if self._is_closed_loop and not self._has_all_functions:  # its clients mostly wait for the other ones
-            return bool(pause_ns >= LONG_NS and self._due_in(pause).sizes.sum() >= LONG_REQUESTS)
+            return bool(pause_ns >= LONG_NS and self._requests.due_in(pause).sizes.sum() >= LONG_REQUESTS)
         if self._is_closed_loop:
             is_long = pause_ns >= LONG_NS and not has_slow_side
         elif inside.sizes.sum() < LEAST_REQUESTS:

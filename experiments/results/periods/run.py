@@ -13,7 +13,7 @@ from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, Mask
 from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
-from splitbrain.experiments.results.harms.spans import clipped, length_ns, union
+from splitbrain.experiments.results.harms.spans import clipped, covers, length_ns, union
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Steps, intervals_of
 from splitbrain.experiments.results.periods.outages import GroupOutage, outages_of
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Requests, measured_requests, requests_as_due
@@ -208,7 +208,7 @@ class RunPeriod:
 
     def covers(self, times_ns: Column) -> Mask:
         """Which of some times lie in the period."""
-        return np.asarray(self._edges_ns.searchsorted(times_ns, "right") % 2 == 1)
+        return covers(self._edges_ns, times_ns)
 
     def has_moment(self, at_ns: int) -> bool:
         """Whether something happened in the period. What came before or after the measured time is in its nearest."""

@@ -5,6 +5,11 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 
 
+def shown_name(recording: Recording, service: str) -> str:
+    """A cause or an outage names its service only if the run has several."""
+    return service if len(recording.topology.services) > 1 else ""
+
+
 def called_services(plan: Plan, workload: str) -> set[str]:
     """The services to which a workload's clients send their requests; by default, the plan's first."""
     return {planned.service or plan.parts[0].name for planned in plan.workloads if planned.called == workload}

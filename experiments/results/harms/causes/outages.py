@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.metrics.downtime import table_of
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.span import Span, measured
 from splitbrain.experiments.measure.users.requests import OK, Requests, merged
-from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services
+from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, shown_name
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
 from splitbrain.experiments.results.store.harms import Outage, OutageKind
@@ -52,9 +52,8 @@ def outages_of(plan: Plan, recording: Recording) -> tuple[Outage, ...]:
 
 def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -> Iterator[Outage]:
     """A service's outages of one kind."""
-    states_by_service = states_of(plan, recording)
     measured_span = measured(recording)
-    for lack in _lacks(states_by_service[service], kind):
+    for lack in _lacks(states_of(plan, recording)[service], kind):
         begin_ns = lack.span.begin_ns if lack.before else _first_election_outage_ns(lack.during, measured_span)
         begin_ns = max(measured_span.begin_ns, begin_ns)
         end_ns = min(measured_span.end_ns, lack.span.end_ns)
@@ -68,7 +67,7 @@ def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -
             kind=kind,
             length_ms=span.length_ns / 1e6,
             spans_ms=(span.in_ms,),
-            service=service if len(states_by_service) > 1 else "",
+            service=shown_name(recording, service),
             is_failover=kind == "no_leader" and span == lack.span and _is_failover(lack),
             lasts_to_end=end_ns == measured_span.end_ns,
             is_of_some_keys=any(state.short_keys for state in lack.during),

@@ -9,7 +9,7 @@ operation went. Both sorts are offered to a `_BestCauses`, which keeps the best 
 """
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from operator import itemgetter
 
@@ -22,7 +22,7 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import Group, Requests
 from splitbrain.experiments.measure.users.table import Table
-from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services
+from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, shown_name
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.saturation import saturation_of
@@ -152,7 +152,7 @@ def _causes_of_operations(plan: Plan, recording: Recording) -> Iterator[tuple[Op
 
 def _starting_cause(recording: Recording, servers: Nodes) -> Cause:
     topology = recording.topology
-    service = topology.service_of(min(servers)) if len(topology.services) > 1 else ""
+    service = shown_name(recording, topology.service_of(min(servers)))
     return Cause(kind="starting", service=service, servers=tuple(map(topology.name, sorted(servers))))
 
 
@@ -187,7 +187,7 @@ def _service_timelines(plan: Plan, recording: Recording) -> Iterator[tuple[str, 
     for service, states in states_by_service.items():
         for timeline in _start_timelines(recording, service, states):
             yield service, timeline
-        periods = _outage_periods(states, outages, _shown_name(service, states_by_service))
+        periods = _outage_periods(states, outages, shown_name(recording, service))
         if periods:
             yield service, _Timeline(periods)
     saturation = saturation_of(recording)
@@ -196,14 +196,9 @@ def _service_timelines(plan: Plan, recording: Recording) -> Iterator[tuple[str, 
         periods = []
         for span, servers in saturation[service]:
             names = tuple(map(recording.topology.name, servers))
-            cause = Cause(kind="saturated", service=_shown_name(service, states_by_service), servers=names)
+            cause = Cause(kind="saturated", service=shown_name(recording, service), servers=names)
             periods.append((span, cause))
         yield service, _Timeline(periods, weight=SATURATION_WEIGHT)
-
-
-def _shown_name(service: str, all_services: Collection[str]) -> str:
-    """A cause names its service only if the run has several."""
-    return service if len(all_services) > 1 else ""
 
 
 def _outage_periods(
@@ -240,8 +235,7 @@ def _cut_off_timelines(plan: Plan, recording: Recording, region: str, workload: 
         entries = frozenset().union(*(condition.reached_by(client, called_servers) for client in clients))
         return condition.connected_to(entries, topology.servers)
 
-    states_by_service = states_of(plan, recording)
-    for service, states in states_by_service.items():
+    for service, states in states_of(plan, recording).items():
         servers = frozenset(topology.services[service])
         known = recording.known_of.get(service)
         lack_of_reached_servers: OutageKind = "too_few_replicas" if known and known.quorums else "no_leader"
@@ -252,7 +246,7 @@ def _cut_off_timelines(plan: Plan, recording: Recording, region: str, workload: 
             reached = in_reach(state.condition)
             if reached.isdisjoint(state.answering or servers):
                 kind = lack_of_reached_servers if reached & servers else "no_server"
-                cause = Cause(kind=kind, service=_shown_name(service, states_by_service), is_cut_off=True)
+                cause = Cause(kind=kind, service=shown_name(recording, service), is_cut_off=True)
                 periods.append((state.span, cause))
         if periods:
             yield service, _Timeline(periods)

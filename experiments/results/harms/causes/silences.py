@@ -23,6 +23,7 @@ from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.results.harms.causes.calls import shown_name
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.states import ServiceState
 from splitbrain.experiments.results.store.harms import Cause
@@ -92,7 +93,7 @@ class Silences:
         topology = self._recording.topology
         return Cause(
             kind="silent_server",
-            service=topology.service_of(longest_silent) if len(self._states) > 1 else "",
+            service=shown_name(self._recording, topology.service_of(longest_silent)),
             servers=tuple(map(topology.name, sorted(servers.intersection(topology.peers(longest_silent))))),
             timeout_ms=timeout_ns / MS,
             has_retry=has_retry,

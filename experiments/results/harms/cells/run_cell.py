@@ -8,16 +8,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import severity, total_severity
-from splitbrain.experiments.results.store.harms import (
-    Exit,
-    FirstStartLoss,
-    Harm,
-    Impact,
-    Kind,
-    Outage,
-    StepRow,
-    Topic,
-)
+from splitbrain.experiments.results.store.harms import Exit, FirstStartLoss, Harm, Impact, Kind, Outage, StepRow, Topic
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects, StepRecord, Summary
 
 

@@ -70,6 +70,9 @@ class RequestColumns(NamedTuple):
         """The requests that a slice, a mask or some indexes choose."""
         return RequestColumns._make(column[chosen] for column in self)
 
+    def due_in(self, span: Span) -> "RequestColumns":
+        return self.where(slice(*self.due_ns.searchsorted(span)))
+
     def of(self, users: UserSet, span: Span | None = None) -> Indexes:
         """The indexes of some users' requests: of all, or of those that were due in a span."""
         first, stop = self.due_ns.searchsorted(span) if span else (0, len(self.users))

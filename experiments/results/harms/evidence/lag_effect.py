@@ -69,7 +69,7 @@ def _requests_with(
             span = phases[f"{label}={value}"]
         else:
             return None
-    due = requests.where(slice(*requests.due_ns.searchsorted(span)))
+    due = requests.due_in(span)
     return due.where(is_chosen[due.users])
 
 
