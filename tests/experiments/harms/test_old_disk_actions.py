@@ -7,7 +7,7 @@ from support.histories.timelines import fault
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.fault_description import Action
-from splitbrain.experiments.results.harms.causes.conditions import disk_actions
+from splitbrain.experiments.results.harms.causes.old_actions import disk_actions
 
 
 def slow_fsync(delay_s, label=""):

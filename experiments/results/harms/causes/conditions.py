@@ -9,10 +9,9 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.events import ProcessExited, ProcessRestarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.state.consistency import Level
-from splitbrain.chaos.schedule import Step, every_step, fault_of
-from splitbrain.cluster.fault_description import Action, TimedAction
+from splitbrain.chaos.schedule import every_step
+from splitbrain.cluster.fault_description import TimedAction
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
-from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.measure.recording.span import Span
@@ -139,6 +138,8 @@ def _conditions_of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Sp
 
 def _stalls(plan: Plan, recording: Recording, fault: FaultRecord) -> Iterator[tuple[Span, Condition]]:
     """The disks that a fault kept from finishing any write."""
+    from splitbrain.experiments.results.harms.causes.old_actions import disk_actions  # lazy: only for faults
+
     end_ns = max(fault.injected_ns, recording.fault_end_ns(fault))
     actions = disk_actions(fault, every_step(plan.chaos)) if fault.actions is None else fault.actions
     for timed in fault.disk_actions or [TimedAction(action, fault.injected_ns, end_ns) for action in actions]:
@@ -158,17 +159,3 @@ def _patience_ns(recording: Recording, node: NodeId, fault: Span) -> int:
     if known and known.longest_timeout_ns:
         return min(fault.length_ns, known.longest_timeout_ns)
     return fault.length_ns
-
-
-def disk_actions(fault: FaultRecord, steps: Iterable[Step]) -> list[Action]:
-    """What a built-in fault did to disks in a run of an earlier release, which recorded only its name.
-
-    If it may be one of several steps, a sync has the least of their delays.
-    """
-    if fault.fault in ("disk_full", "read_only"):
-        return [Action("block_writes", fault.nodes)]
-    if fault.fault != "slow_fsync":
-        return []
-    alike = (step for step in steps if (step.fault, step.label) == (fault.fault, fault.step))
-    time_ns = min((median_ns(getattr(fault_of(step), "time_ns", 0)) for step in alike), default=0)
-    return [Action("slow_syncs", fault.nodes, time_ns=time_ns)]
