@@ -116,12 +116,11 @@ def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClai
     if claim.shown_by:
         named = tuple(_measured_in(expect.parse(claim.shown_by), runs))
         return replace(unmeasured(claim), runs=len(runs), verdict=_shown(claim.shown_by, runs), values=named)
-    found = _measured(expect.reference(claim.metric), runs)
-    if found is None:
+    reference = expect.reference(claim.metric)
+    if (found := _measured(reference, runs)) is None:
         return unmeasured(claim)
     verdict = _compared(claim, runs) if claim.figure else _bounded(claim, runs)
-    variant = expect.reference(claim.metric).variant
-    if verdict == "holds" and any(summary.lost_clients for plan, summary in runs if variant in (None, plan.variant)):
+    if verdict == "holds" and any(summary.lost_clients for summary in _of_variant(reference, runs)):
         verdict = "unjudged"
     judged = replace(unmeasured(claim), runs=found.known, verdict=verdict, values=(found,))
     return replace(judged, measured=found.median, low=found.low, high=found.high)

@@ -1,7 +1,6 @@
 """The keys that the `client` of a replicated server lacks, as its run shows."""
 
-from collections.abc import Iterator, Mapping
-from itertools import islice
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain.actors.election import RoleChanged
@@ -14,25 +13,29 @@ from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.conditions import ON_LEADER
 from splitbrain.chaos.schedule import Step, built_in_fault
 from splitbrain.chaos.targets import LEADER_WORDS, may_select
+from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 
 
-def redirect_notes(plan: Plan, recording: Recording) -> Iterator[str]:
-    """A note on the first redirect that has ended an operation."""
+def redirect_notes(plan: Plan, recording: Recording) -> tuple[str, ...]:
+    """A note on the first redirect that has ended an operation, if one has."""
     settings = {part.name: part.system.settings for part in plan.parts}
     for seen in of_kinds(recording.events, HttpReplied):
         reply = seen.event
         assert isinstance(reply, HttpReplied)
-        if reply.error == Failed(f"HTTP {reply.status}").answer and reply.status in (*READ_REDIRECTS, *REDIRECTS):
-            remedy = _redirect_remedy(reply, settings.get(recording.topology.service_of(seen.node), {}), recording)
-            yield f"HTTP {reply.status} was not followed; {remedy}"
-            return
+        has_ended_operation = reply.error == Failed(f"HTTP {reply.status}").answer
+        if has_ended_operation and reply.status in (*READ_REDIRECTS, *REDIRECTS):
+            of_service = settings.get(recording.topology.service_of(seen.node), {})
+            return (f"HTTP {reply.status} was not followed; {_why_not_followed(reply, of_service, recording)}",)
+    return ()
 
 
-def _redirect_remedy(reply: HttpReplied, settings: Mapping[str, Any], recording: Recording) -> str:
-    calls = (operation for operation in recording.history if operation.function == reply.function)
-    if reply.status in READ_REDIRECTS and any(operation.value is not None for operation in islice(calls, 1)):
+def _why_not_followed(reply: HttpReplied, settings: Mapping[str, Any], recording: Recording) -> str:
+    """The words after "HTTP 302 was not followed;"."""
+    first_call = next((operation for operation in recording.history if operation.function == reply.function), None)
+    is_write = first_call is not None and first_call.value is not None
+    if is_write and reply.status in READ_REDIRECTS:
         return f"a write follows only 307 and 308, so if {reply.status} means success, list it under `{OK}`"
     if not follows_redirects(settings.get("client") or {}):
         return f"to follow it, add `{FOLLOW_REDIRECTS}: true` to `client`"
@@ -43,16 +46,23 @@ def _redirect_remedy(reply: HttpReplied, settings: Mapping[str, Any], recording:
 
 def role_remedy(step: Step, plan: Plan, recording: Recording) -> str | None:
     """The remedy for a step that needs the leader of a user's servers, of which none has ever reported leading."""
-    topology, fault = recording.topology, built_in_fault(step)
-    words = [word for _, word in targets_in(fault)] if fault else []
-    targets = [may_select(word, topology) for word in words if not set(word.split()).isdisjoint(LEADER_WORDS)]
-    targets += [tuple(topology.servers)] * (step.when in ON_LEADER)
-    with_leader = set(map(topology.service_of, _leaders(recording)))
-    for servers in targets:
-        parts = [part for part in plan.parts if part.name in map(topology.service_of, servers)]
+    service_of = recording.topology.service_of
+    with_leader = set(map(service_of, _leaders(recording)))
+    for servers in _leader_candidates(step, recording.topology):
+        parts = [part for part in plan.parts if part.name in map(service_of, servers)]
         if parts and all(part.system.name == "server" and part.name not in with_leader for part in parts):
             return f"no server has reported that it leads: {_how_to_report(parts[0].system.settings.get('client'))}"
     return None
+
+
+def _leader_candidates(step: Step, topology: Topology) -> Iterator[Sequence[int]]:
+    """For each target or trigger of a step that needs a leader, the servers among which it looks for one."""
+    if fault := built_in_fault(step):
+        for _, target in targets_in(fault):
+            if any(word in LEADER_WORDS for word in target.split()):
+                yield may_select(target, topology)
+    if step.when in ON_LEADER:
+        yield topology.servers
 
 
 def _leaders(recording: Recording) -> Iterator[int]:

@@ -1,6 +1,6 @@
 """Judges a run: its checkers, its metrics, its expectations, and whether it passes overall."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any
 
@@ -18,11 +18,11 @@ from splitbrain.experiments.measure.metrics.reading import is_open_downtime
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import ordinary_operations
 from splitbrain.experiments.measure.recording.services import by_service
-from splitbrain.experiments.results.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict, why_no_pass
+from splitbrain.experiments.results.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict
 from splitbrain.experiments.results.judge.schedule import schedule_verdict
 from splitbrain.experiments.results.judge.untested import clauses_of, gaps_of, gaps_without_checks, steps_left_out
 from splitbrain.experiments.results.store.harms import Impact
-from splitbrain.experiments.results.store.lag import LagRange, lag_in, lag_of
+from splitbrain.experiments.results.store.lag import LagRange, as_group_run, lag_in
 from splitbrain.experiments.results.store.summary import SCHEDULE, Anomaly, Expected, GroupExpected, LostClient, Summary
 
 CLIENTS = "clients"
@@ -68,12 +68,8 @@ def judge_run(
         with_metrics: False: measure only if an expectation names a metric. Measuring takes longer than a short run.
         impact_of: gives the run's impact for its metrics. Only with `too_small` is it needed, for the lag.
     """
-    from splitbrain.experiments.measure.checkers import one_client  # imported here: showing results needs no checker
-    from splitbrain.experiments.results.judge.verdicts import (  # here, as above
-        needs_own_model,
-        stored_verdict,
-        verdicts_of,
-    )
+    # Lazy: showing results needs no checker.
+    from splitbrain.experiments.results.judge.verdicts import needs_own_model, stored_verdict, verdicts_of
 
     named = named_checkers(plan)
     names = dict.fromkeys((*plan.check, *named))
@@ -97,24 +93,12 @@ def judge_run(
     expected = tuple(_unless_lost(_expected(line, run, reasons), lost) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
-    notes = [*one_client.notes_on(ordinary_operations(recording))]
-    if recording.final:
-        from splitbrain.experiments.results.judge.failed_final_reads import (
-            failed_final_reads_note,  # lazy: few runs have one
-        )
-
-        notes += filter(None, [failed_final_reads_note(recording)])
-    notes += filter(None, [clients_ran_out(measured)])
-    if failed := [line.text for line in expected if line.holds is False]:
-        from splitbrain.experiments.results.judge.first_election import warm_up_notes  # lazy: most expectations hold
-
-        notes += warm_up_notes(failed, recording, measured)
     judged = Judged(
         verdicts=verdicts,
         metrics=metrics,
         expect=expected,
         ok=is_met and not check_errors(verdicts) and not metric_errors(no_value),
-        notes=(*client_notes, *notes),
+        notes=(*client_notes, *filter(None, _notes(recording, measured, expected))),
         no_value=no_value,
         untested=_untested(plan, recording, verdicts),
         lost_clients=lost,
@@ -127,24 +111,33 @@ def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient
     """Unknown if the clients left too little to judge; else None."""
     if lost:
         return lost_clients_verdict(lost, recording.topology)
-    return _real_clients_verdict(plan, recording) or _preload_verdict(plan, recording)
+    if kind_of(plan).checks_clients:
+        from splitbrain.experiments.results.judge.real_clients import clients_verdict  # lazy: few systems need it
+
+        over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
+        if verdict := clients_verdict(recording, over_http):
+            return verdict
+    if any(part.settings.get("preload") for part in plan.workloads):
+        from splitbrain.experiments.results.judge.preload import preload_verdict  # lazy: few workloads preload keys
+
+        return preload_verdict(plan, recording)
+    return None
 
 
-def _preload_verdict(plan: Plan, recording: Recording) -> Verdict | None:
-    if not any(part.settings.get("preload") for part in plan.workloads):
-        return None
-    from splitbrain.experiments.results.judge.preload import preload_verdict  # lazy: few workloads preload keys
+def _notes(recording: Recording, metrics: Mapping[str, float | None], expected: Sequence[Expected]) -> Iterator[str]:
+    """What limits the meaning of the verdicts; some are empty. The imports are lazy, since few commands need them."""
+    from splitbrain.experiments.measure.checkers import one_client
 
-    return preload_verdict(plan, recording)
+    yield from one_client.notes_on(ordinary_operations(recording))
+    if recording.final:
+        from splitbrain.experiments.results.judge.failed_final_reads import failed_final_reads_note
 
+        yield failed_final_reads_note(recording)
+    yield clients_ran_out(metrics)
+    if failed := [line.text for line in expected if line.holds is False]:
+        from splitbrain.experiments.results.judge.first_election import warm_up_notes
 
-def _real_clients_verdict(plan: Plan, recording: Recording) -> Verdict | None:
-    if not kind_of(plan).checks_clients:
-        return None
-    from splitbrain.experiments.results.judge.real_clients import clients_verdict  # lazy: few systems need it
-
-    over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
-    return clients_verdict(recording, over_http)
+        yield from warm_up_notes(failed, recording, metrics)
 
 
 def _client_advice(plan: Plan, recording: Recording) -> tuple[dict[str, str], tuple[str, ...]]:
@@ -154,7 +147,7 @@ def _client_advice(plan: Plan, recording: Recording) -> tuple[dict[str, str], tu
     from splitbrain.experiments.results.judge.client_advice import redirect_notes  # lazy: few runs have real servers
     from splitbrain.experiments.results.judge.step_records import role_remedies  # lazy: as above
 
-    return role_remedies(plan, recording), tuple(redirect_notes(plan, recording))
+    return role_remedies(plan, recording), redirect_notes(plan, recording)
 
 
 def with_verdicts(judged: Judged, verdicts: Mapping[str, Verdict]) -> Judged:
@@ -168,10 +161,12 @@ def _untested(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict])
     results = {verdict.valid for verdict in verdicts.values()}
     if False in results:
         return ()
-    gaps = {} if results == {"unknown"} else (gaps_of if results else gaps_without_checks)(plan, recording)
+    gaps = gaps_of(plan, recording) if True in results else {}
+    if not verdicts:
+        gaps = gaps_without_checks(plan, recording)
     clauses: Iterable[str] = clauses_of(gaps)
     if kind_of(plan).has_containers:
-        from splitbrain.experiments.results.judge.untested_disks import with_count  # lazy: for servers
+        from splitbrain.experiments.results.judge.untested_servers import with_count  # lazy: for servers
 
         clauses = (with_count(clause, recording) for clause in clauses)
     if plan.chaos and plan.order is None and not recording.faults:
@@ -225,7 +220,7 @@ def _expected(text: str, run: expect.GroupRun, reasons: Mapping[str, str]) -> Ex
 def _unless_lost(line: Expected, lost: Sequence[LostClient]) -> Expected:
     """An expectation's result, with unknown in place of a pass if the run lost clients."""
     if lost and line.holds is True:
-        return msgspec.structs.replace(line, holds="unknown", reason=why_no_pass(lost))
+        return msgspec.structs.replace(line, holds="unknown", reason=f"it is met, but with {loss_text(lost)}")
     return line
 
 
@@ -312,17 +307,7 @@ def group_runs(runs: Sequence[tuple[Plan, Summary]]) -> list[expect.GroupRun]:
     """What expectations see of the runs of a group."""
     # Where each variant has one fabric, such as an emulated and a real one, their runs are paired across fabrics.
     by_fabric = len({(plan.variant, plan.fabric) for plan, _ in runs}) > len({plan.variant for plan, _ in runs})
-    return [
-        expect.GroupRun(
-            plan.variant,
-            _pairing(plan, by_fabric=by_fabric),
-            summary.metrics,
-            summary.verdicts,
-            has_lost_clients=bool(summary.lost_clients),
-            without_lag=lag_of(summary).best_values() if summary.too_small else {},
-        )
-        for plan, summary in runs
-    ]
+    return [as_group_run(summary, plan.variant, _pairing(plan, by_fabric=by_fabric)) for plan, summary in runs]
 
 
 def variants_of(text: str) -> set[str | None]:

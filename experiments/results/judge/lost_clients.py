@@ -42,10 +42,5 @@ def loss_text(lost: Sequence[LostClient]) -> str:
     return f"clients lost at {_first_time(lost)}"
 
 
-def why_no_pass(lost: Sequence[LostClient]) -> str:
-    """Why an expectation is unknown although the recorded requests meet it."""
-    return f"it is met, but with {loss_text(lost)}"
-
-
 def _first_time(lost: Sequence[LostClient]) -> str:
     return f"{min(client.time_ns for client in lost) / SECOND:.1f} s"

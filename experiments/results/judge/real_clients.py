@@ -92,7 +92,7 @@ def _details(failed: Operation, recording: Recording, over_http: Collection[str]
     for seen in of_kinds(recording.events, HttpReplied):
         match seen.event:
             case HttpReplied(function=failed.function, error=failed.error, body=body) if seen.node == failed.node:
-                return f"; the server said: {one_line(body)}" * bool(body)
+                return f"; the server said: {one_line(body)}" if body else ""
     if recording.topology.service_of(failed.node) in over_http or not (failed.error or "").startswith(RAISED):
         return ""
     return f"; see the client's errors in logs/{recording.topology.name(failed.node)}.log of the run's folder"

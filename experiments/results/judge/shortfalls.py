@@ -117,27 +117,24 @@ def _did_only(fault: FaultRecord, kinds: Collection[ActionKind]) -> bool:
 def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> ByInjection:
     """Rollouts that ended before the turn of their last server."""
     for fault in recording.faults:
-        if (reached := recording.restarted_by(fault)) is not None and reached != fault.nodes:
-            end_ns = recording.fault_end_ns(fault)
-            why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
-            down = _down_at_end(fault, recording)
-            names = recording.topology.names(sorted(down))
-            if awaited := awaited_by(fault, recording, settings.get(fault.key, {}), stuck):
-                yield fault.number, Shortfall("skipped", fault.injected_ns, f"{why}; {why_stuck(recording, awaited)}")
-            elif down and _is_stalled(fault, recording, settings.get(fault.key, {})):
-                why += f", and waited for {names} to come back"
-                yield fault.number, Shortfall("skipped", fault.injected_ns, why, END_EARLIER)
-            elif down.issuperset(set(fault.nodes) - set(reached)):
-                yield (
-                    fault.number,
-                    Shortfall("skipped", fault.injected_ns, f"{why}; already down: {names}", END_EARLIER),
-                )
-            elif end_ns >= recording.asked_until_ns:
-                turn_ns = (end_ns - fault.injected_ns) // max(len(reached) - 1, 1)  # the last turn may have just begun
-                remedy = longer_run(plan, fault.injected_ns + turn_ns * len(fault.nodes))
-                yield fault.number, Shortfall("never reached", fault.injected_ns, why, remedy)
-            else:
-                yield fault.number, Shortfall("skipped", fault.injected_ns, why, "write a longer for, or fewer nodes")
+        if (reached := recording.restarted_by(fault)) is None or reached == fault.nodes:
+            continue
+        end_ns, down = recording.fault_end_ns(fault), _down_at_end(fault, recording)
+        names = recording.topology.names(sorted(down))
+        why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
+        outcome: StepOutcome = "skipped"
+        if awaited := awaited_by(fault, recording, settings.get(fault.key, {}), stuck):
+            why, remedy = f"{why}; {why_stuck(recording, awaited)}", ""
+        elif down and _is_stalled(fault, recording, settings.get(fault.key, {})):
+            why, remedy = f"{why}, and waited for {names} to come back", END_EARLIER
+        elif down.issuperset(set(fault.nodes) - set(reached)):
+            why, remedy = f"{why}; already down: {names}", END_EARLIER
+        elif end_ns >= recording.asked_until_ns:
+            turn_ns = (end_ns - fault.injected_ns) // max(len(reached) - 1, 1)  # the last turn may have just begun
+            outcome, remedy = "never reached", longer_run(plan, fault.injected_ns + turn_ns * len(fault.nodes))
+        else:
+            remedy = "write a longer for, or fewer nodes"
+        yield fault.number, Shortfall(outcome, fault.injected_ns, why, remedy)
 
 
 def awaited_by(fault: FaultRecord, recording: Recording, settings: Mapping[str, Any], stuck: Stuck) -> Stuck:

@@ -76,8 +76,7 @@ def gaps_of(plan: Plan, run: Recording) -> Gaps:
     if restarting := _still_restarting(run):
         gaps[RESTARTING] = restarting
     if kind_of(plan).has_containers:
-        from splitbrain.experiments.results.judge.untested_disks import disk_gaps  # lazy: for servers
-        from splitbrain.experiments.results.judge.untested_logs import log_gaps  # lazy, as above
+        from splitbrain.experiments.results.judge.untested_servers import disk_gaps, log_gaps  # lazy: for servers
 
         gaps |= disk_gaps(run) | log_gaps(plan, run)
     return gaps
@@ -217,7 +216,7 @@ def _first_write_ns(history: Sequence[Operation]) -> int:
     if isinstance(history, LongHistory):
         ((first_ns,),) = history.ask("SELECT min(ended_ns) FROM history WHERE function = 'write' AND outcome = 'ok'")
         return first_ns or 0
-    return min((one.ended_ns or 0 for one in history if one.function == "write" and one.outcome == "ok"), default=0)
+    return min((call.ended_ns or 0 for call in history if call.function == "write" and call.outcome == "ok"), default=0)
 
 
 def _grouped(history: Sequence[Operation]) -> Iterator[_Answers]:
@@ -228,8 +227,8 @@ def _grouped(history: Sequence[Operation]) -> Iterator[_Answers]:
         rows = history.ask(f"SELECT {last}, {columns} FROM history GROUP BY ALL")
         return (_Answers(name, f, error, by[0] if by else None, at_ns) for at_ns, name, f, error, *by in rows)
     last_ns: dict[tuple[str, str, str | None, NodeId | None], int] = {}
-    for one in history:
-        key, at_ns = (one.workload, one.function, one.error, one.server), one.return_ns
+    for call in history:
+        key, at_ns = (call.workload, call.function, call.error, call.server), call.return_ns
         if at_ns is None:
             last_ns.setdefault(key, -1)
         elif at_ns > last_ns.get(key, -1):

@@ -48,12 +48,24 @@ def verdicts_of(
         views: what `by_service` gives for this run, if the caller has it already.
     """
     verdicts = _verdicts_of(names, run, views)
-    if run.has_users_system and (failed := [name for name, verdict in verdicts.items() if verdict.valid is False]):
-        from splitbrain.experiments.results.judge.failed_compares import without_found_values  # lazy: few runs get here
-
-        if (vaguer := without_found_values(run)) is not None:
-            verdicts |= _verdicts_of(filter(_reads_compares, failed), vaguer, None)
+    failed = [name for name, verdict in verdicts.items() if verdict.valid is False]
+    if failed and run.has_users_system and (vaguer := _without_found_values(run)) is not None:
+        verdicts |= _verdicts_of(filter(_reads_compares, failed), vaguer, None)
     return verdicts
+
+
+def _without_found_values(run: Recording) -> Recording | None:
+    """The run in which each failed compare found any value but the expected one; None if one reports a value.
+
+    In a reply, None means both an unset key and no value. The weaker meaning is true in either case.
+    """
+    from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED  # lazy: few runs get here
+
+    found = (operation.result for operation in run.history if operation.error == "compare-failed")
+    if next(found, False) is not None or any(value is not None for value in found):
+        return None
+    history = [replace(op, error=COMPARE_DIFFERED) if op.error == "compare-failed" else op for op in run.history]
+    return replace(run, history=history)
 
 
 def _reads_compares(name: str) -> bool:
@@ -76,10 +88,10 @@ def _verdicts_of(names: Iterable[str], run: Recording, views: Mapping[str, Recor
             levels = {checker: run.levels.get(name, ())}
             view = replace(views.get(service, run), within_ns=run.within_ns | bound, levels=levels)
             groups = _groups(checker, {service: view})
-            is_whole = len(groups) <= 1
-            verdicts[name] = (
-                _Part((service,)).located(verdict_of(checker, view)) if is_whole else _of_each(checker, groups)
-            )
+            if len(groups) > 1:
+                verdicts[name] = _of_each(checker, groups)
+            else:
+                verdicts[name] = _Part((service,)).located(verdict_of(checker, view))
         elif groups := _groups(checker, views or ({"": run} if has_groups(run) else {})):
             verdicts[name] = _of_each(checker, groups)
         else:

@@ -17,7 +17,7 @@ from splitbrain.experiments.results.store.condition_terms import tokens_of
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.results.store.lag import lag_of
+from splitbrain.experiments.results.store.lag import as_group_run
 from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean, there_are
@@ -128,15 +128,7 @@ class ExpectationJudge:
         stored = None if entry.problem else read_description(folder).summary
         if stored is None:
             return NO_RESULTS
-        summary = decoded(folder, SUMMARY, stored, Summary)
-        return expect.GroupRun(
-            entry.variant,
-            (),
-            summary.metrics,
-            summary.verdicts,
-            has_lost_clients=bool(summary.lost_clients),
-            without_lag=lag_of(summary).best_values() if summary.too_small else {},
-        )
+        return as_group_run(decoded(folder, SUMMARY, stored, Summary), entry.variant)
 
 
 def _scenario_of(entry: Entry) -> str:

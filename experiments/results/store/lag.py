@@ -107,6 +107,13 @@ def lag_of(summary: Summary) -> Lag:
     return lag_in(summary.impact or Impact(), summary.metrics, too_small=summary.too_small)
 
 
+def as_group_run(summary: Summary, variant: str | None, pairing: tuple[object, ...] = ()) -> expect.GroupRun:
+    """What expectations see of a stored run."""
+    best = lag_of(summary).best_values() if summary.too_small else {}
+    has_lost_clients = bool(summary.lost_clients)
+    return expect.GroupRun(variant, pairing, summary.metrics, summary.verdicts, has_lost_clients, without_lag=best)
+
+
 def has_lag(summary: Summary) -> bool:
     """Whether the machine's lag may have delayed any request."""
     return has_large_lag(summary) or (summary.impact is not None and bool(summary.impact.lag_factors))

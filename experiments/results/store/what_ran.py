@@ -58,9 +58,12 @@ def what_ran_in_short(runs: Runs, width: int) -> list[str]:
         return list(dict.fromkeys(of_variant[topic] for of_variant in facts))
 
     servers, users, loads, timeouts = map(distinct, SHORT_TOPICS)
-    counts, regions = ({len(kind(plan.cluster.regions)) for plan in plans} for kind in (list, set))
+    server_counts = {len(plan.cluster.regions) for plan in plans}
+    region_counts = {len(set(plan.cluster.regions)) for plan in plans}
     noun = "zone" if any(zones_among(plan.cluster.regions, plan.cluster.latency) for plan in plans) else "region"
-    in_numbers = _range(counts, "server") + f" in {_range(regions, noun)}" * (max(regions) > 1)
+    in_numbers = _range(server_counts, "server")
+    if max(region_counts) > 1:
+        in_numbers += f" in {_range(region_counts, noun)}"
     where = servers[0] if len(servers) == 1 else in_numbers
     who = users[0] if len(users) == 1 and users[0] != BESIDE_SERVERS else ""
     timeout = " or ".join(filter(None, timeouts)).replace(" or timeout", " or")
@@ -72,7 +75,8 @@ def what_ran_in_short(runs: Runs, width: int) -> list[str]:
 
 
 def _range(counts: set[int], noun: str) -> str:
-    return f"{min(counts):,} to " * (len(counts) > 1) + counted(max(counts), noun)
+    most = counted(max(counts), noun)
+    return f"{min(counts):,} to {most}" if len(counts) > 1 else most
 
 
 def what_sides_ran(sides: Mapping[str, Runs]) -> list[str]:
@@ -83,7 +87,7 @@ def what_sides_ran(sides: Mapping[str, Runs]) -> list[str]:
     facts = _facts(variants)
     if len(_exceptions(facts)) > LINES_WITH_LEADERS:  # the seeds alone may give each variant other leaders
         leaders = [leader for variant in variants.values() if _shows_leader(variant) for leader in variant.leaders]
-        facts = {name: own | {"first leader": ""} for name, own in facts.items()}
+        facts = {name: stated | {"first leader": ""} for name, stated in facts.items()}
         return _lines(facts, _first_leader(leaders, "run"))
     return _lines(facts)
 
@@ -116,7 +120,7 @@ def _variants(title: str, runs: Runs) -> Iterator[tuple[str, _Variant]]:
 
 def _lines(facts: Mapping[str, _Facts], pooled: str = "") -> list[str]:
     usual, exceptions = _usual(facts), _exceptions(facts)
-    varying = [topic for topic in next(iter(facts.values())) if len({own[topic] for own in facts.values()}) > 1]
+    varying = [topic for topic in next(iter(facts.values())) if len({stated[topic] for stated in facts.values()}) > 1]
     lines = [f"{_label(names, list(facts))}: {text}" for text, names in exceptions.items()]
     if len(lines) > MOST_LINES:
         usual = {topic: text for topic, text in usual.items() if topic not in varying}
@@ -130,7 +134,7 @@ def _usual(facts: Mapping[str, _Facts]) -> _Facts:
     """The facts that most variants share, on topics where the others can state their own."""
     usual = {}
     for topic in next(iter(facts.values())):
-        texts = Counter(own[topic] for own in facts.values())
+        texts = Counter(stated[topic] for stated in facts.values())
         text, count = texts.most_common(1)[0]
         if 2 * count > len(facts) and "" not in texts:
             usual[topic] = text
@@ -140,8 +144,8 @@ def _usual(facts: Mapping[str, _Facts]) -> _Facts:
 def _exceptions(facts: Mapping[str, _Facts]) -> dict[str, list[str]]:
     """The text of the facts that are not the usual ones -> the variants that have them."""
     usual, exceptions = _usual(facts), dict[str, list[str]]()
-    for name, own in facts.items():
-        if texts := [text for topic, text in own.items() if text != usual.get(topic, "")]:
+    for name, stated in facts.items():
+        if texts := [text for topic, text in stated.items() if text != usual.get(topic, "")]:
             exceptions.setdefault("; ".join(texts), []).append(name)
     return exceptions
 
@@ -190,9 +194,9 @@ def _servers(plan: Plan) -> str:
 
 def _changed_servers(plan: Plan, first: Plan, first_name: str) -> str:
     """A long list of servers as its few differences from the first variant's; empty if that would not be shorter."""
-    own, other = _entries(plan), _entries(first)
-    changed = [own.get(key, f"no {key}") for key in other | own if own.get(key) != other.get(key)]
-    if len(own) <= MOST_REPEATED or not 0 < len(changed) <= len(own) // 2:
+    entries, of_first = _entries(plan), _entries(first)
+    changed = [entries.get(key, f"no {key}") for key in of_first | entries if entries.get(key) != of_first.get(key)]
+    if len(entries) <= MOST_REPEATED or not 0 < len(changed) <= len(entries) // 2:
         return ""
     return f"{counted(len(plan.cluster.regions), 'server')}, as {first_name} but {_first_few(changed)}"
 
@@ -234,9 +238,8 @@ def _users(plan: Plan, workloads: Mapping[str, Workload]) -> str:
     """The regions of all users, or of each workload's if they differ."""
     places: dict[str, list[str]] = {}
     for name, workload in workloads.items():
-        if where := _in_regions(
-            {region: share_text(share, digits=3) for region, share in shares_of(plan, workload).items()}
-        ):
+        shares = {region: share_text(share, digits=3) for region, share in shares_of(plan, workload).items()}
+        if where := _in_regions(shares):
             places.setdefault(where, []).append(name)
     return "; ".join((", ".join(names) if len(places) > 1 else "users") + where for where, names in places.items())
 

@@ -1,9 +1,12 @@
-"""Finds the mistakes with syncs that the disks of real servers had no chance to show."""
+"""Finds the gaps, as in `untested.py`, that only runs of real servers have: those of their disks and their logs."""
 
-from splitbrain.actors.real.events import FailedBlocksLost, FsyncFaultMissed, PowerLost, UnsyncedNames
+from splitbrain.actors.real.events import FailedBlocksLost, FsyncFaultMissed, Logged, PowerLost, UnsyncedNames
+from splitbrain.chaos.conditions import is_about_logs
 from splitbrain.cluster.journal import DiskFailed
+from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.disk_calls import unaffected_nodes
+from splitbrain.experiments.results.judge.log_search import LogSearch
 from splitbrain.experiments.text.plurals import counted
 
 NAMES_KEPT = "no power_loss exposed the missing sync of a folder (set `dirsync: false`)"
@@ -12,7 +15,7 @@ BLOCKS_UNSEEN = "no check noticed the blocks that {} lost by continuing after a 
 
 
 def disk_gaps(run: Recording) -> dict[str, dict[str, bool]]:
-    """The gaps of a run of real servers, as in `untested.py`."""
+    """The mistakes with syncs that the disks had no chance to show."""
     gaps = {NAMES_KEPT: {"": True}} if _forgiven_names(run) else {}
     # A server that exited has hidden nothing. Earlier releases say only by the last event that no sync failed.
     settled = of_kinds(run.events, PowerLost, DiskFailed, FsyncFaultMissed)
@@ -40,3 +43,20 @@ def with_count(clause: str, run: Recording) -> str:
 def _forgiven_names(run: Recording) -> int:
     events = (observed.event for observed in of_kinds(run.events, UnsyncedNames))
     return sum(event.count for event in events if isinstance(event, UnsyncedNames) and not event.is_undone)
+
+
+def log_gaps(plan: Plan, run: Recording) -> dict[str, dict[str, bool]]:
+    """A gap for each `when: node logs ...`. It is true if the step waited in vain, as after a typo in the line."""
+    conditions = [step.when for step in plan.chaos if step.when and is_about_logs(step.when)]
+    search = LogSearch(conditions)
+    if conditions:
+        for observed in of_kinds(run.events, Logged):
+            if isinstance(observed.event, Logged) and 0 <= observed.time_ns <= run.duration_ns:
+                search.add(observed.node, observed.event.line)
+    met = search.met(run.topology)
+    return {f"no line matched `{_escaped(condition)}`": {"": condition not in met} for condition in conditions}
+
+
+def _escaped(text: str) -> str:
+    """A clause is a format string, and a log line may have braces."""
+    return text.replace("{", "{{").replace("}", "}}")
