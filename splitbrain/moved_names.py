@@ -935,6 +935,9 @@ RETIRED_MEMBERS = {
         for name in ("failing", "last_begun_ns", "longest_ns", "oks", "outages", "unasked", "uptime")
     },
     "experiments.measure.metrics.shared_counts": {"SharedCounts.answers": "compat.metrics.answers_in_counts"},
+    "experiments.results.meters.service_meters": {
+        f"ServiceMeters.{name}": f"compat.service_meters.{name}" for name in ("answered", "asked", "operation")
+    },
     "experiments.results.store.source": {
         "Source.drawn_one_in": "compat.store.drawn_one_in",
         "Source.operations": "compat.store.operations",

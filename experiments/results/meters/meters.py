@@ -113,13 +113,17 @@ class PrometheusCollector:
 
     def observe(self, node: NodeId, event: Event, time_ns: int) -> None:
         """Count one event. `time_ns`: since the run's start."""
-        if self._services is not None:
-            self._observe_service(self._services, node, event, time_ns)
+        if self._services is not None and isinstance(event, CallBegan):
+            self._services.called(node, event, self._callers[self._topology.service_of(node)], time_ns)
+        elif self._services is not None and isinstance(event, CallEnded | NodeStopped):
+            self._services.end_calls(node, event, time_ns)
         match event:
             case FinalReadSent():
                 self._final_readers.add(event.process)
-            case Invoke() | Return() if event.process not in self._final_readers:
-                self._observe_client(node, event, time_ns)
+            case Invoke() if event.process not in self._final_readers:
+                self._open[event.process] = Due(node, event.function, event.intended_ns, event.workload)
+            case Return() if event.process not in self._final_readers:
+                self._end(self._open.pop(event.process, Due(node, "", time_ns)), event, time_ns)
             case Retried() if node in self._topology.clients:
                 self._retries[self._region(node)] += 1
             case Abandoned():
@@ -138,32 +142,11 @@ class PrometheusCollector:
             case _:
                 self._observe_node(node, event)
 
-    def _observe_client(self, node: NodeId, event: Invoke | Return, time_ns: int) -> None:
-        if isinstance(event, Invoke):
-            self._open[event.process] = Due(node, event.function, event.intended_ns, event.workload)
-            if self._services is not None:
-                self._services.asked(event, self._topology.service_of(node))
-            return
-        due = self._open.pop(event.process, Due(node, "", time_ns))
-        is_answer = self._end(due, event, time_ns)
-        if self._services is not None:
-            self._services.answered(event, time_ns, is_late=not is_answer)
-
-    def _observe_service(self, meters: ServiceMeters, node: NodeId, event: Event, time_ns: int) -> None:
-        match event:
-            case CallBegan():
-                meters.called(node, event, self._callers[self._topology.service_of(node)], time_ns)
-            case CallEnded() | NodeStopped():
-                meters.end_calls(node, event, time_ns)
-
     def operation(self, operation: Operation) -> None:
         """Count an operation of a recorded history, at its end."""
-        if operation.process in self._final_readers:
-            return
-        due = Due(operation.node, operation.function, operation.intended_ns, operation.workload)
-        is_answer = self._end(due, operation, operation.return_ns)
-        if self._services is not None:
-            self._services.operation(self._topology.service_of(operation.node), operation, is_late=not is_answer)
+        if operation.process not in self._final_readers:
+            due = Due(operation.node, operation.function, operation.intended_ns, operation.workload)
+            self._end(due, operation, operation.return_ns)
 
     def _observe_node(self, node: NodeId, event: Event) -> None:
         match event:
@@ -196,20 +179,21 @@ class PrometheusCollector:
             case GaugeSet():
                 self._gauges[node][event.name] = event.value
 
-    def _end(self, due: Due, result: Operation | Return, return_ns: int | None) -> bool:
-        """Count an operation that has ended. Returns whether it was answered."""
+    def _end(self, due: Due, result: Operation | Return, return_ns: int | None) -> None:
+        """Count an operation that has ended. It has no function if its invoke was not observed."""
         region, function = self._region(due.node), due.function
         took_ns = self._answers.latency_ns(due, return_ns) if return_ns is not None and is_answered(result) else None
         self._ended[region, function, result.outcome] += 1
+        if self._services is not None and function:
+            self._services.count((self._topology.service_of(due.node), due.workload), result.outcome, took_ns)
         buckets = self._latencies[region, function]  # created even without an answer, so that the answered share is 0
         classes = self._classes[region, due.workload, function]
         if took_ns is None:
             classes["failed"] += 1
-            return False
+            return
         classes["refused" if (result.error or "").startswith(REFUSED) else "answered"] += 1
         buckets[bisect_left(BOUNDS_NS, took_ns)] += 1
         self._latency_ns[region, function] += took_ns
-        return True
 
     # Reading the metrics
 

@@ -3,9 +3,10 @@
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterator
+from itertools import accumulate
 
 from splitbrain.actors.errors import is_answered
-from splitbrain.actors.history import CallBegan, CallEnded, Invoke, Operation, Return
+from splitbrain.actors.history import CallBegan, CallEnded, Return
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.measure.recording.open_calls import OpenCalls
@@ -19,20 +20,10 @@ class ServiceMeters:
     """Counts requests of clients and of services alike. Times are ns."""
 
     def __init__(self) -> None:
-        self._open: dict[int, tuple[Route, int]] = {}  # client process -> its route, and when its latency began
-        self._calls = OpenCalls[tuple[Route, int]]()  # the same for the calls of services
+        self._calls = OpenCalls[tuple[Route, int]]()  # of services: the route of each, and when its latency began
         self._ended: Counter[tuple[Route, str]] = Counter()  # by route and outcome
         self._latencies: dict[Route, list[int]] = defaultdict(lambda: [0] * (len(BOUNDS_NS) + 1))
         self._latency_ns: Counter[Route] = Counter()
-
-    def asked(self, event: Invoke, service: str) -> None:
-        """Record the start of a client's request."""
-        self._open[event.process] = (service, event.workload), event.intended_ns
-
-    def answered(self, event: Return, time_ns: int, *, is_late: bool = False) -> None:
-        """Record the outcome of a client's request. `is_late`: only the final heal made its reply possible."""
-        if event.process in self._open:
-            self._complete(self._open.pop(event.process), event, time_ns, is_late=is_late)
 
     def called(self, node: NodeId, event: CallBegan, caller: str, time_ns: int) -> None:
         """Record the start of a call to another service."""
@@ -40,20 +31,12 @@ class ServiceMeters:
 
     def end_calls(self, node: NodeId, event: CallEnded | NodeStopped, time_ns: int) -> None:
         """Record the outcome of a call, or end all calls of a server that crashed."""
-        for pending, end in self._calls.ended_by(node, event):
-            self._complete(pending, Return(end.process, end.outcome, end.value, end.error), time_ns)
+        for (route, since_ns), end in self._calls.ended_by(node, event):
+            is_answer = is_answered(Return(end.process, end.outcome, end.value, end.error))
+            self.count(route, end.outcome, time_ns - since_ns if is_answer else None)
 
-    def _complete(self, pending: tuple[Route, int], event: Return, time_ns: int, *, is_late: bool = False) -> None:
-        route, since_ns = pending
-        self._end(route, event.outcome, time_ns - since_ns if is_answered(event) and not is_late else None)
-
-    def operation(self, service: str, operation: Operation, *, is_late: bool = False) -> None:
-        """Count a client's operation from a recorded history, at its end."""
-        answered = is_answered(operation) and operation.return_ns is not None and not is_late
-        took_ns = (operation.return_ns or 0) - operation.intended_ns if answered else None
-        self._end((service, operation.workload), operation.outcome, took_ns)
-
-    def _end(self, route: Route, outcome: str, took_ns: int | None) -> None:
+    def count(self, route: Route, outcome: str, took_ns: int | None) -> None:
+        """Count a request that has ended; `took_ns` is None if it got no answer."""
         self._ended[route, outcome] += 1
         if took_ns is not None:
             self._latencies[route][bisect_left(BOUNDS_NS, took_ns)] += 1
@@ -71,8 +54,4 @@ class ServiceMeters:
 
 def histogram(counts: list[int], total_ns: int) -> tuple[float, ...]:
     """The cumulative counts of the buckets, then the sum in seconds."""
-    running, total = [], 0
-    for count in counts:
-        total += count
-        running.append(float(total))
-    return (*running, total_ns / 1e9)
+    return (*map(float, accumulate(counts)), total_ns / 1e9)
