@@ -20,24 +20,18 @@ SECOND_NS = 1_000_000_000
 
 def anomaly_lines(run: StoredRun | Path, check: str) -> list[str]:
     """Why a check of a stored run failed, in at most 7 lines; the first stands alone. Empty if it did not fail."""
-    anomaly = stored_anomaly(run, check)
-    return lines_of(anomaly) if anomaly else []
-
-
-def stored_anomaly(run: StoredRun | Path, check: str) -> Anomaly | None:
-    """The anomaly of a stored run's check; None if it did not fail. It is looked up in the record of an older run."""
     stored = open_run(run) if isinstance(run, Path) else run
     verdict = stored.summary.verdicts.get(check) if stored.summary else None
     if stored.summary is None or verdict is None or verdict.valid is not False:
-        return None
+        return []
     if check in stored.summary.anomalies:
-        return stored.summary.anomalies[check]
-    from splitbrain.experiments.results.anomalies import anomaly_steps  # lazy, as below
+        return lines_of(stored.summary.anomalies[check])
+    from splitbrain.experiments.results.anomalies import anomaly_steps  # lazy: only older runs stored none
 
     try:
-        return anomaly_steps.anomaly_in_record(check, verdict, stored)
+        return lines_of(anomaly_steps.anomaly_in_record(check, verdict, stored))
     except StoreError:  # the summary of a damaged run is still shown
-        return anomaly_steps.in_checkers_words(check, verdict.reason)
+        return lines_of(anomaly_steps.in_checkers_words(check, verdict.reason))
 
 
 def anomalies_of(verdicts: Mapping[str, Verdict], recording: Recording) -> dict[str, Anomaly]:

@@ -23,7 +23,14 @@ from splitbrain.experiments.measure.recording.long_history import HELD, LongHist
 from splitbrain.experiments.results.anomalies.anomaly import WIDTH
 from splitbrain.experiments.results.anomalies.anomaly_titles import SESSIONS, TOPICS, anomaly_words, key_name, title
 from splitbrain.experiments.results.anomalies.operation_words import LISTED, READS, in_words
-from splitbrain.experiments.results.anomalies.wrong_reads import ADDITIONS, ASSIGNMENTS, written, wrong_read, wrong_type
+from splitbrain.experiments.results.anomalies.wrong_reads import (
+    ADDITIONS,
+    ASSIGNMENTS,
+    WrongRead,
+    written,
+    wrong_read,
+    wrong_type,
+)
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.summary import Anomaly, AnomalyStep
 from splitbrain.experiments.text.printable import one_line
@@ -48,25 +55,38 @@ def anomaly_of(check: str, verdict: Verdict, run: Recording) -> Anomaly:
     if not operations:
         steps = _elections(violation, run) if words else ()
         return Anomaly(title(check, words), steps) if steps else in_checkers_words(check, text, words or topic)
-    last, elements = operations[-1], violation.values
+    return _of_operations(check, replace(violation, text=text), operations, run, words=words, topic=topic)
+
+
+def _of_operations(
+    check: str, violation: Violation, operations: list[Operation], run: Recording, *, words: str, topic: str
+) -> Anomaly:
+    """The anomaly of a violation that names operations. If the last is a wrong read, that gives more exact words."""
+    checker, last, elements = split_check_name(check)[0], operations[-1], violation.values
     key = violation.keys[0] if last.function == "txn" and len(violation.keys) == 1 else last.key
     is_plain = checker in OF_READS and run.models.get(last.workload, "kv") in (*PLAIN_MODELS, *APART)
     others = _on_key(key, last, run) if is_plain or (words and last.function != "txn") else []
-    if is_plain and len(others) < HELD:
+    has_all = len(others) < HELD  # else the write that explains a read may be missing
+    if is_plain and has_all:
         for read in _accesses(last, key):
             if wrong := wrong_read(read, [other for other in others if other != read], 2 * run.clock_bound_ns):
-                subject = "a read" if read.function == "read" else "a compare-and-set"
-                words = f"{subject}{f' of {key_name(key)}' if key else ''} {wrong.words}"
-                operations, elements = [*wrong.causes, read], wrong.elements
+                words, operations, elements = _read_words(read, key, wrong), [*wrong.causes, read], wrong.elements
                 break
-    if len(others) < HELD and (wrong := wrong_type(operations[-1], others, elements)):
-        words = f"a read{f' of {key_name(key)}' if key else ''} {wrong.words}"
-        operations, elements = [*wrong.causes, operations[-1]], wrong.elements
-    if words and operations[-1].function != "txn":
+    last = operations[-1]
+    if has_all and (wrong := wrong_type(last, others, elements)):
+        words, operations, elements = _read_words(last, key, wrong), [*wrong.causes, last], wrong.elements
+    if words and last.function != "txn":
         operations = [*_writes_read(operations, others, elements), *operations]
     by_client = violation.property in SESSIONS or checker in OF_CLIENTS
     steps = _steps(operations, run, replace(violation, values=elements), by_client=by_client)
-    return replace(Anomaly(title(check, words)) if words else in_checkers_words(check, text, topic), steps=steps)
+    if words:
+        return Anomaly(title(check, words), steps)
+    return replace(in_checkers_words(check, violation.text, topic), steps=steps)
+
+
+def _read_words(read: Operation, key: str, wrong: WrongRead) -> str:
+    subject = "a read" if read.function == "read" else "a compare-and-set"
+    return f"{subject} of {key_name(key)} {wrong.words}" if key else f"{subject} {wrong.words}"
 
 
 def in_checkers_words(check: str, text: str, topic: str = "") -> Anomaly:

@@ -111,17 +111,11 @@ def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
 def _leaders(source: Source, term: int, services: Collection[str]) -> list[Interval]:
     """The servers that believed they led in a term, each with the time for which it did."""
     run = source.recording
+    name, service_of = run.topology.name, run.topology.service_of
     return [
-        Interval(
-            run.topology.name(belief.node),
-            f"leads in term {term}",
-            belief.node,
-            belief.start_ns,
-            belief.end_ns,
-            "stuck",
-        )
+        Interval(name(belief.node), f"leads in term {term}", belief.node, belief.start_ns, belief.end_ns, "stuck")
         for belief in beliefs(run.events, run.end_ns)
-        if belief.term == term and run.topology.service_of(belief.node) in services
+        if belief.term == term and service_of(belief.node) in services
     ]
 
 
@@ -148,18 +142,13 @@ def _operations(source: Source, violation: Violation) -> tuple[str, list[Interva
 
 def _winner(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:
     """The write that replaced a lost one: the first put from then on that had not read it."""
-    lost = next(
-        (operation for index, operation in named.items() if operation.function == "put" and index != stuck), None
-    )
+    puts = (operation for index, operation in named.items() if operation.function == "put" and index != stuck)
+    lost = next(puts, None)
     if lost is None or named[stuck].function != "get":
         return {}
     condition = "key = ? AND function = 'put' AND outcome <> 'fail' AND coalesce(ended_ns, invoke_ns) >= ?"
-    puts = source.placed(condition, lost.key, lost.invoke_ns)
-    others = [
-        (index, operation)
-        for index, operation in puts
-        if value_of(lost) not in (value_of(operation), *seen_by(operation))
-    ]
+    later = source.placed(condition, lost.key, lost.invoke_ns)
+    others = [(index, put) for index, put in later if value_of(lost) not in (value_of(put), *seen_by(put))]
     return dict(sorted(others, key=lambda row: row[1].invoke_ns)[:1])
 
 
@@ -182,8 +171,6 @@ def _neighbours(source: Source, named: Mapping[int, Operation], stuck: int) -> l
 
 
 def _interval(source: Source, index: int, operation: Operation, mark: str) -> Interval:
-    text = (
-        in_words(operation) if mark == "beside" else f"operation {index} ({operation.function}): {in_words(operation)}"
-    )
+    label = "" if mark == "beside" else f"operation {index} ({operation.function}): "
     owner = f"{source.recording.topology.name(operation.node)} · process {operation.process}"
-    return Interval(owner, text, operation.node, operation.invoke_ns, operation.return_ns, mark)
+    return Interval(owner, label + in_words(operation), operation.node, operation.invoke_ns, operation.return_ns, mark)

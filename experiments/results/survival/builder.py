@@ -20,7 +20,7 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm
-from splitbrain.experiments.results.store.timeline import UserGroup, UserTimeline
+from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.results.survival.names import design_names, short_places
 from splitbrain.experiments.results.survival.table import (
     GRAVE,
@@ -46,16 +46,9 @@ class _CellRun(NamedTuple):
     summary: Summary
 
 
-class _RowRuns(NamedTuple):
-    """The runs of one scenario, which make one row."""
-
-    plans: list[Plan]
-    by_design: dict[str, _RunsByPlace]
-
-
 def survival_of(runs: Iterable[Run]) -> Survival | None:
     """The table of one experiment's runs; None unless they ran under several scenarios, or at several places."""
-    runs = sorted(runs, key=_order_in_file)
+    runs = sorted(runs, key=lambda run: run[0].place)
     plans = [plan for plan, _ in runs]
     if not _has_several_scenarios(plans):
         return None
@@ -69,21 +62,11 @@ def survival_of(runs: Iterable[Run]) -> Survival | None:
     return table_of(designs)
 
 
-def _order_in_file(run: Run) -> int:
-    plan, _ = run
-    return plan.place
-
-
 def _has_several_scenarios(plans: Sequence[Plan]) -> bool:
     """Whether every plan has a scenario, and there are at least two scenarios or places among them."""
-    selectors = set()
-    for plan in plans:
-        scenario = scenario_of(plan)
-        if not scenario:
-            return False
-        if not scenario.is_baseline:
-            selectors.add(scenario.selector)
-    return len(selectors) >= 2
+    scenarios = [scenario_of(plan) for plan in plans]
+    selectors = {scenario.selector for scenario in scenarios if scenario and not scenario.is_baseline}
+    return all(scenarios) and len(selectors) >= 2
 
 
 def table_of(designs: _RunsByDesign) -> Survival:
@@ -119,65 +102,33 @@ def _rows(cell_runs: Sequence[_CellRun], baselines: _RunsByDesign) -> tuple[Scen
     Args:
         baselines: those of every design, in the order of the columns.
     """
-    in_order = sorted(cell_runs, key=lambda run: (run.scenario.row, run.plan.place))
-    runs_by_scenario = _grouped_by_scenario(in_order)
-    why_not = _reasons_for_no_run(cell_runs)
-    titles = _distinct_titles({name: row_runs.plans for name, row_runs in runs_by_scenario.items()})
+    plans_by_row: dict[str, list[Plan]] = {}
+    is_calm: dict[str, bool] = {}  # by row; its first run decides
+    cells: dict[tuple[str, str], _RunsByPlace] = {}  # by row and design
+    for scenario, design, plan, summary in sorted(cell_runs, key=lambda run: (run.scenario.row, run.plan.place)):
+        plans_by_row.setdefault(scenario.name, []).append(plan)
+        is_calm.setdefault(scenario.name, scenario.is_calm)
+        runs_by_place = cells.setdefault((scenario.name, design), {})
+        runs_by_place.setdefault(scenario.place, []).append(Run(plan, summary))
+    why_not = {(lacking.name, run.design): lacking.why for run in cell_runs for lacking in run.scenario.left_out}
+    titles = _distinct_titles(plans_by_row)
 
     def row(name: str, calm_runs: _RunsByDesign) -> Scenario:
         outcomes = []
         for design in baselines:
-            if runs_by_place := runs_by_scenario[name].by_design.get(design):
-                outcomes.append(_outcome(runs_by_place, calm_runs.get(design, ())))
+            if (name, design) in cells:
+                outcomes.append(_outcome(cells[name, design], calm_runs.get(design, ())))
             else:
                 outcomes.append(Outcome(why_not=why_not.get((name, design), "this design has no run of that scenario")))
         return Scenario(name, titles[name], tuple(outcomes))
 
-    calm_name = _calm_scenario_name(in_order)
-    calm_runs = _calm_runs(runs_by_scenario.get(calm_name), baselines)
-    calm_row = row(calm_name, {}) if calm_name in runs_by_scenario else None  # it is compared with nothing
-    return calm_row, tuple(row(name, calm_runs) for name in runs_by_scenario if name != calm_name)
-
-
-def _grouped_by_scenario(cell_runs: Sequence[_CellRun]) -> dict[str, _RowRuns]:
-    """The runs of each scenario, by its name. Scenarios, places and runs keep the order in which they come."""
-    runs_by_scenario: dict[str, _RowRuns] = {}
-    for scenario, design, plan, summary in cell_runs:
-        row_runs = runs_by_scenario.setdefault(scenario.name, _RowRuns(plans=[], by_design={}))
-        row_runs.plans.append(plan)
-        runs_by_place = row_runs.by_design.setdefault(design, {})
-        runs_by_place.setdefault(scenario.place, []).append(Run(plan, summary))
-    return runs_by_scenario
-
-
-def _calm_scenario_name(cell_runs: Sequence[_CellRun]) -> str:
-    """The name of the first scenario without faults; empty if there is none. A scenario's first run decides for it."""
-    seen_names = set()
-    for run in cell_runs:
-        if run.scenario.is_calm and run.scenario.name not in seen_names:
-            return run.scenario.name
-        seen_names.add(run.scenario.name)
-    return ""
-
-
-def _calm_runs(calm_row: _RowRuns | None, baselines: _RunsByDesign) -> _RunsByDesign:
-    """All calm runs of each design: those in the row without faults, and then its baselines."""
-    if calm_row is None:
-        return baselines
+    calm_name = next((name for name in is_calm if is_calm[name]), "")
     calm_runs = {}
-    for design, runs in baselines.items():
-        in_row = calm_row.by_design.get(design, {}).get("", [])  # a calm scenario has no places
-        calm_runs[design] = [*in_row, *runs]
-    return calm_runs
-
-
-def _reasons_for_no_run(cell_runs: Sequence[_CellRun]) -> dict[tuple[str, str], str]:
-    """Why a scenario was left out for a design, by the names of the scenario and the design."""
-    reasons = {}
-    for run in cell_runs:
-        for lacking in run.scenario.left_out:
-            reasons[lacking.name, run.design] = lacking.why
-    return reasons
+    for design, of_design in baselines.items():
+        in_calm_row = cells.get((calm_name, design), {}).get("", [])  # a calm scenario has no places
+        calm_runs[design] = [*in_calm_row, *of_design]
+    calm_row = row(calm_name, {}) if calm_name in plans_by_row else None  # it is compared with nothing
+    return calm_row, tuple(row(name, calm_runs) for name in plans_by_row if name != calm_name)
 
 
 def _distinct_titles(plans_by_scenario: Mapping[str, Sequence[Plan]]) -> dict[str, str]:
@@ -253,43 +204,27 @@ def _downtime_ms(run: Run, calm: Run | None) -> float | None:
     if has_hit_nothing and not added_ms:
         return None
     measured_ms = _measured_ns(plan) / 1e6
-    is_down_without_faults = calm and all(_is_nearly_all(usual_ms, measured_ms) for _, usual_ms in downtimes)
-    if is_down_without_faults and _is_negligible(added_ms):
+    is_down_without_faults = calm and not any(is_longer(measured_ms, usual_ms) for _, usual_ms in downtimes)
+    if is_down_without_faults and not is_longer(added_ms, 0):  # the table calls such times alike
         return None
     return added_ms
 
 
-def _is_nearly_all(downtime_ms: float, measured_ms: float) -> bool:
-    """Whether a downtime fills the measured time, within the tolerance by which the table calls two times alike."""
-    return not is_longer(measured_ms, downtime_ms)
-
-
-def _is_negligible(downtime_ms: float) -> bool:
-    """Whether a downtime is too short for the table to tell it from none."""
-    return not is_longer(downtime_ms, 0)
-
-
 def _downtimes_by_users(run: Run, calm: Run | None) -> Iterator[tuple[float, float]]:
     """For each group of users, in ms: its downtime, and its downtime in the calm run, scaled to this run's length."""
-    plan, summary = run
-    usual_ms: dict[UserGroup, float] = {}
-    if calm:
-        calm_plan, calm_summary = calm
-        scale = _measured_ns(plan) / _measured_ns(calm_plan)
-        for pool in _users(calm_summary).pools:
-            for group in pool.groups:
-                usual_ms[group] = pool.downtime_ms * scale
-    for pool in _users(summary).pools:
-        for group in pool.groups:
-            yield pool.downtime_ms, usual_ms.get(group, 0.0)
+    usual_ms = _downtimes_ms(calm.summary) if calm else {}
+    scale = _measured_ns(run.plan) / _measured_ns(calm.plan) if calm else 0.0
+    for group, downtime_ms in _downtimes_ms(run.summary).items():
+        yield downtime_ms, usual_ms.get(group, 0.0) * scale
+
+
+def _downtimes_ms(summary: Summary) -> dict[UserGroup, float]:
+    pools = summary.users.pools if summary.users else ()
+    return {group: pool.downtime_ms for pool in pools for group in pool.groups}
 
 
 def _measured_ns(plan: Plan) -> int:
     return max(1, plan.duration_ns - plan.warm_up_ns)
-
-
-def _users(summary: Summary) -> UserTimeline:
-    return summary.users or UserTimeline()
 
 
 def _marks(run_cell: RunCell, calm: Run | None) -> set[Mark]:

@@ -4,7 +4,8 @@ A `Survival` has a `Scenario` for each row. That has an `Outcome` for each desig
 where the fault was injected. A `Mark` is something that went wrong there, apart from downtime.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from itertools import chain
 from math import sqrt
 from statistics import median
 from typing import Any, Literal, NamedTuple, TypeAlias, get_args
@@ -17,8 +18,7 @@ from splitbrain.experiments.results.harms.cells.run_cell import identity
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import GRAVE as GRAVE_KINDS
 from splitbrain.experiments.results.harms.severity import total_severity, worst_first
-from splitbrain.experiments.results.store.harms import Harm, Impact, exits_by_key
-from splitbrain.experiments.results.store.summary import StepRecord
+from splitbrain.experiments.results.store.harms import Harm, exits_by_key
 
 Mark: TypeAlias = Literal["lost_writes", "failed_check", "not_ok", "not_recovered", "unknown", "stale_reads", "slower"]
 MARKS: tuple[Mark, ...] = get_args(Mark)  # the gravest first
@@ -83,10 +83,13 @@ class Outcome(NamedTuple):
     why_not: str = ""  # the reason why it lacks the scenario
 
     @property
+    def runs(self) -> list[Run]:
+        return [run for place in self.places for run in place.runs]
+
+    @property
     def places_in_all(self) -> int:
         """How many places the design has, if `max_places` left some of them out; else 0."""
-        plans = (plan for place in self.places for plan, _ in place.runs)
-        total = max((plan.scenario.places_in_all for plan in plans if plan.scenario), default=0)
+        total = max((plan.scenario.places_in_all for plan, _ in self.runs if plan.scenario), default=0)
         return total if total > len(self.places) else 0
 
     @property
@@ -144,28 +147,18 @@ class Survival(NamedTuple):
     @property
     def runs(self) -> list[Run]:
         """All runs: those in the cells, row by row, and then the baselines."""
-        runs = list(self._in_cells(range(len(self.designs))))
-        for baselines in self.baselines:
-            runs += baselines
-        return runs
+        in_cells = [cell.runs for row in self.rows for cell in row.cells]
+        return list(chain(*in_cells, *self.baselines))
 
     @property
     def cases(self) -> list[list[Run]]:
         """The runs of each design under each failure."""
-        return [[run for place in cell.places for run in place.runs] for row in self.failures for cell in row.cells]
+        return [cell.runs for row in self.failures for cell in row.cells]
 
     def runs_of(self, column: int) -> list[Run]:
         """All runs of one design."""
-        runs = list(self._in_cells([column]))
-        if self.baselines:
-            runs += self.baselines[column]
-        return runs
-
-    def _in_cells(self, columns: Sequence[int]) -> Iterator[Run]:
-        for row in self.rows:
-            for column in columns:
-                for place in row.cells[column].places:
-                    yield from place.runs
+        in_cells = [row.cells[column].runs for row in self.rows]
+        return list(chain(*in_cells, self.baselines[column] if self.baselines else ()))
 
     def only(self, column: int, name: str) -> "Survival":
         """The table of one design under one scenario, and without faults."""
@@ -192,8 +185,7 @@ class Survival(NamedTuple):
 
 
 def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
-    _, summary = gravest.shown
-    impact = summary.impact or Impact()
+    impact = gravest.shown.impact
     exits = tuple(ended for place in cell.places for ended in place.design_cell.exits)
     record = {
         "downtime_ms": cell.downtime_ms,
@@ -204,8 +196,8 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
         "start_harms": _plain(impact.start_harms),
         "outages": _plain(impact.outages),
         **{key: _plain(listed) for key, listed in exits_by_key(exits).items()},
-        "not_tested": _untested(cell.places),
-        "run": summary.run,
+        "not_tested": _untested(cell.runs),
+        "run": gravest.shown.summary.run,
         "places": list(map(_place_record, cell.places)),
     }
     if cell.places_in_all:
@@ -219,24 +211,19 @@ def _place_record(place: Place) -> dict[str, Any]:
         "downtime_ms": place.median_ms if place.downtime_ms else None,
         "marks": list(place.marks),
         "harms": _plain(_harms(place, [place])),
-        "not_tested": _untested([place]),
+        "not_tested": _untested(place.runs),
         "runs": [summary.run for _, summary in place.runs],
     }
 
 
-def _untested(places: Sequence[Place]) -> Any:
-    """The steps that any run of these places left untested, each once, as plain values."""
-    steps: list[StepRecord] = []
-    for place in places:
-        for _, summary in place.runs:
-            steps += summary.untested_steps
-    return _plain(list(dict.fromkeys(steps)))
+def _untested(runs: Sequence[Run]) -> Any:
+    """The steps that any of these runs left untested, each once, as plain values."""
+    return _plain(list(dict.fromkeys(step for run in runs for step in run.summary.untested_steps)))
 
 
 def _harms(place: Place, all_places: Sequence[Place]) -> tuple[Harm, ...]:
     """The harms of a place's shown run, and the failed checks and losses that only other runs of `all_places` have."""
-    _, summary = place.shown
-    of_shown_run = (summary.impact or Impact()).harms
+    of_shown_run = place.shown.impact.harms
     of_all_runs = [topic_harms.example.harm for other in all_places for topic_harms in other.design_cell.topics]
     grave_harms: dict[object, Harm] = {}
     for harm in (*of_shown_run, *of_all_runs):
