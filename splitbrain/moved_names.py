@@ -496,7 +496,6 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.run.sweep": ("compat.runs",),
     "experiments.tools.capacity.size.measured": ("compat.runs",),
     "experiments.define.spec.warning_checks": ("compat.runs",),
-    "experiments.results.store": ("compat.store",),
     "experiments.results.store.folder": ("cluster.whole_files",),
     "experiments.results.store.origin": ("experiments.results.store.checkout",),
     "experiments.results.store.query": ("experiments.results.store.sheet_texts", "experiments.results.store.views"),

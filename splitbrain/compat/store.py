@@ -13,17 +13,7 @@ from splitbrain.cluster.journal import Entry
 from splitbrain.experiments.results.store.source import Ints, Source, once_per_source
 from splitbrain.experiments.results.store.tables import read_events, read_history
 
-MODULES = {
-    "folder": ("OpenRun", "StoredRun", "create", "open_run", "runs", "unreadable"),
-    "naming": ("find_group", "find_run", "find_runs"),
-    "origin": ("Origin",),
-    "recorded": ("drop_journals", "load_recording", "finalise", "tabled"),
-    "summary": ("Expected", "Summary"),
-}
-
 OUTCOMES = ("ok", "fail", "info")
-
-
 DRAWN_OPERATIONS = 250_000
 """Above this many operations only every n-th is drawn, and counts n times."""
 
