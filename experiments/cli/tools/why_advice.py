@@ -21,7 +21,8 @@ from splitbrain.experiments.tools.debug.advice.reruns import Reruns
 from splitbrain.experiments.tools.debug.advice.trials import Advice, MeasuredDesign, Trial, advice_for, values_text
 from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.periods.final_state import final_statements
-from splitbrain.experiments.views.tables.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
+from splitbrain.experiments.views.tables.layout import GAP, side_by_side, wrapped
+from splitbrain.experiments.views.tables.lines import Footnotes, cell_lines
 from splitbrain.experiments.views.tables.summary import NOT_CHECKED
 from splitbrain.experiments.views.tables.table import CALM, HarmCell
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines

@@ -26,8 +26,7 @@ The data
 
 Drawing them
     arranged.py      merges equal rows, and joins remarks
-    bands.py         fits the groups to a width
-    widths.py        how wide they are
+    bands.py         measures the groups, and chooses their forms for a width
     lines.py         for a terminal
     markdown.py      for a pull request
 """

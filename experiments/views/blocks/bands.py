@@ -4,13 +4,13 @@ Its columns come in *groups*, each under one title, and a group may have narrowe
 by side even in those continue below, in a further *band*. `room` is always the width that the designs' names leave.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from splitbrain.experiments.views.blocks.block import Block, Group
-from splitbrain.experiments.views.blocks.widths import width_of
+from splitbrain.experiments.views.blocks.block import Block, Column, Group
+from splitbrain.experiments.views.tables.layout import GAP, head_width, in_bands, total_width
 
 MOST_NAME_WIDTH = 24  # characters; a longer name gets a line of its own
 LEAST_NAME_WIDTH = 4  # the entries below such a name are indented by so many
@@ -20,6 +20,7 @@ class _Choice(NamedTuple):
     """The forms that a group may take, from the widest to the narrowest."""
 
     forms: Sequence[Group]
+    may_go_back: bool = False  # whether it may join an earlier band than the last
 
     @property
     def widest(self) -> Group:
@@ -44,44 +45,34 @@ def bands_of(block: Block, width: int) -> list[list[Group]]:
     moves to a further band.
     """
     room = width - _name_width(block, width)
-    bands: list[list[_Choice]] = [[]]
+    choices = []
     for group in block.groups:
         for part in _parts_that_fit(group, room):
-            choice = _choice(part, room)
             # The table of designs keeps the order of its columns, and so do the parts of one group.
-            may_go_back = block.merges_rows and part is group
-            open_bands = bands if may_go_back else bands[-1:]
-            band = next((band for band in open_bands if _has_room(band, choice, room)), None)
-            if band is None:
-                bands.append([choice])
-            else:
-                band.append(choice)
-    return _chosen_forms(bands, room)
+            choices.append(_Choice(_forms(part, room), may_go_back=block.merges_rows and part is group))
 
+    def has_room_for_last(band: Sequence[_Choice]) -> bool:
+        return not band[-1].narrowest.columns or _fits([choice.narrowest for choice in band], room)
 
-def _has_room(band: Sequence[_Choice], choice: _Choice, room: int) -> bool:
-    beside = [other.narrowest for other in band]
-    return not beside or not choice.narrowest.columns or _fits([*beside, choice.narrowest], room)
+    return _chosen_forms(in_bands(choices, has_room_for_last, lambda choice: choice.may_go_back), room)
 
 
 def _parts_that_fit(group: Group, room: int) -> list[Group]:
     """A group as it is; or if even its narrowest form is too wide for a band, its columns in several groups."""
     if _fits([group.forms[-1]], room) or group.narrower:
         return [group]
-    parts = [group._replace(columns=group.columns[:1])]
-    for column in group.columns[1:]:
-        wider = parts[-1]._replace(columns=(*parts[-1].columns, column))
-        if _fits([wider], room):
-            parts[-1] = wider
-        else:
-            parts.append(group._replace(columns=(column,), remarks=()))
-    return parts
+
+    def part(columns: Sequence[Column]) -> Group:
+        return group._replace(columns=tuple(columns))
+
+    first, *others = map(part, in_bands(group.columns, lambda columns: _fits([part(columns)], room)))
+    return [first, *(other._replace(remarks=()) for other in others)]
 
 
 def one_band(block: Block, width: int) -> list[Group]:
     """The groups side by side, for a view that scrolls if even their narrowest forms don't fit."""
     room = width - MOST_NAME_WIDTH
-    (groups,) = _chosen_forms([[_choice(group, room) for group in block.groups]], room)
+    (groups,) = _chosen_forms([[_Choice(_forms(group, room)) for group in block.groups]], room)
     return groups
 
 
@@ -101,11 +92,9 @@ def widest_name(name_widths: Sequence[int], *, at_most: int) -> int:
     return max([LEAST_NAME_WIDTH, *(name_width for name_width in name_widths if name_width <= at_most)])
 
 
-def _choice(group: Group, room: int) -> _Choice:
+def _forms(group: Group, room: int) -> list[Group]:
     """A group that prefers a further band to being narrowed keeps its widest form, if that fits at all."""
-    if group.prefers_band and _fits([group], room):
-        return _Choice([group])
-    return _Choice(group.forms)
+    return [group] if group.prefers_band and _fits([group], room) else group.forms
 
 
 def _chosen_forms(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:
@@ -141,3 +130,19 @@ def _widened(band: Sequence[_Choice], room: int) -> list[Group]:
 def _fits(groups: Sequence[Group], room: int) -> bool:
     """Whether some groups can stand side by side, if need be with their titles folded into several lines."""
     return width_of(groups, is_folded=True) <= room
+
+
+def width_of(groups: Iterable[Group], *, is_folded: bool) -> int:
+    """The width of some groups side by side, each with the gap before it."""
+    return sum(GAP + width for group in groups for width in column_widths(group, is_folded=is_folded))
+
+
+def column_widths(group: Group, *, is_folded: bool) -> list[int]:
+    """The width of each column of a group. If the title is wider than all of them, the last one grows to match."""
+    width_of_head = head_width if is_folded else cell_len
+    widths = []
+    for column in group.columns:
+        widths.append(max(width_of_head(column.head), *(cell_len(entry.text) for entry in column.entries)))
+    if widths:
+        widths[-1] += max(0, width_of_head(group.title) - total_width(widths))
+    return widths

@@ -5,15 +5,13 @@ from collections.abc import Iterator, Sequence
 from rich.cells import cell_len
 from rich.text import Text
 
-from splitbrain.experiments.views.tables.layout import (
-    GAP,
+from splitbrain.experiments.views.tables.layout import GAP, side_by_side, text_lines
+from splitbrain.experiments.views.tables.lines import (
     LEAST_CELL,
     Footnotes,
-    cell_lines,
     foot_lines,
     lines_by_design,
-    side_by_side,
-    wrapped,
+    row_cells,
 )
 from splitbrain.experiments.views.tables.table import ALL_ANSWERED, NO_HARM, HarmRow, HarmTable
 
@@ -49,9 +47,9 @@ class _Layout:
     def heads(self, heads: Sequence[str]) -> Iterator[Text]:
         if len(self._designs) == 1 or self._is_stacked:
             if tuple(heads) != tuple(self._designs):
-                yield from (Text(line, "bold") for line in wrapped(", ".join(heads), self._width))
+                yield from text_lines(", ".join(heads), self._width, "bold")
             return
-        yield from self._columns([[Text(line, "bold") for line in wrapped(head, self._cell_width)] for head in heads])
+        yield from self._columns([text_lines(head, self._cell_width, "bold") for head in heads])
 
     def one_line(self, row: HarmRow) -> list[Text]:
         """A period without harm: `17-30 s: healed: no harm`. Empty for any other."""
@@ -67,18 +65,10 @@ class _Layout:
         return [line] if line.cell_len <= self._width else []
 
     def under_heading(self, row: HarmRow, *, style: str = "bold") -> list[Text]:
-        lines = [Text(line, style) for line in wrapped(row.title, self._width, " " * 4)]
+        lines = text_lines(row.title, self._width, style, " " * 4)
         if self._is_stacked:
             return [*lines, *lines_by_design(row, self._designs, self._width, self.notes)]
-        cells = [cell_lines(cell.statements, self._cell_width, self.notes) for cell in row.cells]
-        are_all_same = len(cells) > 1 and len({cell.statements for cell in row.cells}) == 1
-        if are_all_same and len(cells[0]) > 1:
-            cells = [
-                cell_lines(
-                    row.cells[0].statements, self._width - GAP, self.notes, "both:" if len(cells) == 2 else "each:"
-                )
-            ]
-        return [*lines, *self._columns(cells)]
+        return [*lines, *self._columns(row_cells(row, self._cell_width, self._width - GAP, self.notes))]
 
     def title_width(self, rows: Sequence[HarmRow]) -> int:
         """The width for the titles of rows of numbers that aligns the most of them."""
@@ -98,8 +88,8 @@ class _Layout:
         if not self._fits(row, title_width):
             return []
         columns = [[Text(text)] for text in (row.title, *(cell.text for cell in row.cells))]
-        return list(side_by_side(columns, [title_width, self._cell_width - title_width, self._cell_width]))
+        return side_by_side(columns, [title_width, self._cell_width - title_width, self._cell_width])
 
-    def _columns(self, columns: Sequence[Sequence[Text]]) -> Iterator[Text]:
-        """The empty first column indents the lines."""
+    def _columns(self, columns: Sequence[Sequence[Text]]) -> list[Text]:
+        """Some cells side by side, indented."""
         return side_by_side([[], *columns], [0, *[self._cell_width] * len(columns)])

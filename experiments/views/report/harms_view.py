@@ -13,7 +13,7 @@ from splitbrain.experiments.views.report import words
 from splitbrain.experiments.views.report.cell_charts import CellCharts
 from splitbrain.experiments.views.report.elements import note, scrollable
 from splitbrain.experiments.views.report.markup import Child, Markup, h
-from splitbrain.experiments.views.tables.layout import Footnotes
+from splitbrain.experiments.views.tables.lines import Footnotes
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmRow, HarmTable
 
 MOST_COLUMNS = 6  # with more designs, each gets a row if that makes fewer columns

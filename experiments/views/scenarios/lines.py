@@ -5,7 +5,8 @@ from collections.abc import Sequence
 from rich.text import Text
 
 from splitbrain.experiments.views.scenarios.alike_places import without_harmless_places
-from splitbrain.experiments.views.tables.layout import GAP, LEAST_CELL, LEAST_TITLE, table_lines
+from splitbrain.experiments.views.tables.layout import GAP
+from splitbrain.experiments.views.tables.lines import LEAST_CELL, LEAST_TITLE, table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 
 # Limits on the lines of the table in words.

@@ -5,8 +5,6 @@ Each design's cell is then a *strip*, a few characters that chart its harm over 
     since the fault  0----10 s
     kill leader      ██|······ down 3 s [1]
                      2 writes lost
-
-A *block* is the part of the table with as many designs as fit side by side.
 """
 
 from collections.abc import Iterator, Sequence
@@ -24,14 +22,14 @@ from splitbrain.experiments.views.scenarios.row_strips import RowStrips, row_str
 from splitbrain.experiments.views.strips.marks import coloured, legend_lines
 from splitbrain.experiments.views.tables.layout import (
     GAP,
-    LEAST_CELL,
-    LEAST_TITLE,
-    Footnotes,
-    cell_lines,
-    foot_lines,
+    fitted,
+    in_bands,
     side_by_side,
+    text_lines,
+    total_width,
     wrapped,
 )
+from splitbrain.experiments.views.tables.lines import LEAST_CELL, LEAST_TITLE, Footnotes, cell_lines, foot_lines
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable
 
 STEPS = 8  # the characters of a strip, each for one step of time
@@ -60,7 +58,7 @@ class _Entry(NamedTuple):
             lines = [coloured(strip).append(first, self.style)]
             lines += [Text(" " * len(strip)).append(line, self.style) for line in others]
         else:
-            lines = [Text().append(line, self.style) for line in wrapped(self.caption, width)]
+            lines = text_lines(self.caption, width, self.style)
         return lines + cell_lines(self.statements, width, notes)
 
 
@@ -68,18 +66,17 @@ _GridRow: TypeAlias = list[_Entry]  # the title, and then an entry for each desi
 
 
 def lines_with_strips(table: HarmTable, width: int, heads: Sequence[str]) -> Iterator[Text]:
-    """The whole table with its legend and notes. Designs that don't fit side by side go into further blocks."""
+    """The whole table with its legend and notes. Designs that don't fit side by side go into further bands."""
     table = table._replace(rows=tuple(joined_places(table.rows)))
     table = without_harmless_places(table)
     strips = row_strips(table.rows, STEPS)
     notes = Footnotes()
     grid = _grid(table, heads, strips, notes)
-    designs_per_block = (width - LEAST_TITLE) // (LEAST_CELL + GAP)
-    for first in range(0, len(heads), designs_per_block):
-        if first > 0:
+    bands = in_bands(range(len(heads)), lambda band: total_width([LEAST_TITLE] + [LEAST_CELL] * len(band)) <= width)
+    for band in bands:
+        if band is not bands[0]:
             yield Text()
-        block = [[title, *cells[first : first + designs_per_block]] for title, *cells in grid]
-        yield from _block_lines(block, width, notes)
+        yield from _band_lines([[title, *(cells[design] for design in band)] for title, *cells in grid], width, notes)
     legend = list(strips.legend)
     if any(cell.in_short.unserved for row in table.rows for cell in row.cells):
         legend.append("(N) failed or refused in all")
@@ -101,14 +98,14 @@ def _grid(table: HarmTable, heads: Sequence[str], strips: RowStrips, notes: Foot
     return grid
 
 
-def _block_lines(block: Sequence[_GridRow], width: int, notes: Footnotes) -> Iterator[Text]:
+def _band_lines(band: Sequence[_GridRow], width: int, notes: Footnotes) -> Iterator[Text]:
     """The lines of the designs that stand side by side."""
-    widths = _widths(block, width)
-    for title, *cells in block:
+    widths = _widths(band, width)
+    for title, *cells in band:
         if title.heading and title.width <= widths[0]:
             title = title._replace(caption=f"{title.heading} {title.caption.strip()}")
         else:
-            yield from map(Text, wrapped(title.heading, width))
+            yield from text_lines(title.heading, width)
         columns = [entry.lines(size, notes) for entry, size in zip((title, *cells), widths, strict=True)]
         yield from side_by_side(columns, widths)
 
@@ -154,20 +151,13 @@ def _caption_text(cell: HarmCell, notes: Footnotes) -> str:
     return notes.marked(Statement(text, "failed", cause_words.cause_text(cause) if cause else ""))
 
 
-def _widths(block: Sequence[_GridRow], width: int) -> list[int]:
-    """The widths of the titles and of each design. Each spare character goes to where most captions lack room."""
-    needs_by_column = [[entry.width for entry in column] for column in zip(*block, strict=True)]
-    widths = [LEAST_TITLE] + [LEAST_CELL] * (len(needs_by_column) - 1)
-
-    def claim(column: int) -> tuple[float, bool, int]:
-        """A column's claim to a character. Entries that nearly fit count most. In a tie, the narrowest design wins."""
-        size = widths[column]
-        # An entry that lacks one character adds 1, and one that lacks ten adds 0.1.
-        gain = sum(1 / (need - size) for need in needs_by_column[column] if need > size)
-        is_design = column > 0
-        return gain, is_design, -size
-
-    spare = width - sum(widths) - GAP * (len(widths) - 1)
-    for _ in range(spare):
-        widths[max(range(len(widths)), key=claim)] += 1
-    return widths
+def _widths(band: Sequence[_GridRow], width: int) -> list[int]:
+    """The widths of the titles and of each design. The designs share what the titles and the captions leave."""
+    for_titles, *for_designs = (max(entry.width for entry in column) for column in zip(*band, strict=True))
+    ranges = [
+        (LEAST_TITLE, max(LEAST_TITLE, for_titles)),
+        *((LEAST_CELL, max(LEAST_CELL, need)) for need in for_designs),
+    ]
+    room = width - GAP * len(for_designs)
+    title_width, *cell_widths = fitted(ranges, room)
+    return [title_width, *fitted([(least, room) for least in cell_widths], room - title_width)]

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from rich.text import Text
 
 from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.views.tables.layout import GAP, filled
 
 if TYPE_CHECKING:  # it imports numpy
     from splitbrain.experiments.results.harms.series import ClassCounts
@@ -111,16 +112,13 @@ def keys_of(marks: str, meanings: Iterable[str]) -> list[str]:
 
 
 def legend_lines(entries: Iterable[str], width: int) -> list[Text]:
-    lines: list[Text] = []
-    for entry in entries:
-        key, _, meaning = entry.partition(" ")
-        begins_with_marks = set(key) <= set(ORDER)
-        text = coloured(key).append(f" {meaning}", "dim") if begins_with_marks else Text.assemble((entry, "dim"))
-        if lines and lines[-1].cell_len + 2 + text.cell_len <= width:
-            lines[-1].append("  ").append_text(text)
-        else:
-            lines.append(text)
-    return lines
+    return filled(map(_legend_entry, entries), width, gap=GAP)
+
+
+def _legend_entry(entry: str) -> Text:
+    key, _, meaning = entry.partition(" ")
+    begins_with_marks = set(key) <= set(ORDER)
+    return coloured(key).append(f" {meaning}", "dim") if begins_with_marks else Text.assemble((entry, "dim"))
 
 
 def coloured(marks: str) -> Text:

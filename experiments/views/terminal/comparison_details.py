@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from rich.console import Console
-from rich.padding import Padding
 from rich.text import Text
 
 from splitbrain.experiments.compare import words
@@ -45,9 +44,9 @@ def _print_users(out: Console, part: Comparison) -> None:
         return
     table = TextTable(part.point_title or "by users", *(side.title for side in part.sides))
     for section in part.users:
-        table.add_row(Padding(Text(section.title), 0))
+        table.add_row(section.title)
         for title, cells in lines_of(section):
-            table.add_row(Padding(Text(title), (0, 0, 0, 2)), *map(_marked_text, cells))
+            table.add_row(f"  {title}", *map(_marked_text, cells))
     out.print()
     out.print(table)
 
@@ -110,7 +109,7 @@ def _metrics_table(
         for row in members:
             spreads = row.spread_a, row.spread_b
             medians = (words.median_text(spread, row.unit) for spread in spreads)
-            table.add_row(Padding(names[row.name], (0, 0, 0, 2)), *medians, words.change(row), words.interval(row))
+            table.add_row(f"  {names[row.name]}", *medians, words.change(row), words.interval(row))
             ranges = [_narrow_ranges(words.range_text(spread, row.unit)).replace("..", to) for spread in spreads]
             if any(ranges):
                 table.add_row("", *ranges, style="dim")
@@ -147,11 +146,18 @@ def _print_differences(out: Console, comparison: Comparison) -> None:
     if not comparison.differs:
         out.print("nothing differs: the same settings, versions, machine and commit")
         return
-    letters = [side.letter for side in comparison.sides]
-    table = TextTable("what differs", *map(comparison.title, letters))
-    for difference in comparison.differs[:DIFFERENCES_SHOWN]:
-        texts = [words.value_text(difference.path, difference.values[letter]) for letter in letters]
-        table.add_row(difference.path, *texts)
+    heads, *rows = difference_rows(comparison, DIFFERENCES_SHOWN)
+    table = TextTable(*heads)
+    for row in rows:
+        table.add_row(*row)
     out.print(table)
-    if len(comparison.differs) > DIFFERENCES_SHOWN:
-        out.print(f"and {len(comparison.differs) - DIFFERENCES_SHOWN} more: --json")
+    if more := len(comparison.differs) - len(rows):
+        out.print(f"and {more} more: --json")
+
+
+def difference_rows(comparison: Comparison, most: int) -> Iterator[list[str]]:
+    """The heads of the table of what differs, and then its first rows."""
+    letters = [side.letter for side in comparison.sides]
+    yield ["what differs", *map(comparison.title, letters)]
+    for difference in comparison.differs[:most]:
+        yield [difference.path, *(words.value_text(difference.path, difference.values[letter]) for letter in letters)]

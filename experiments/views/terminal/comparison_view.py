@@ -17,7 +17,8 @@ from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
-from splitbrain.experiments.views.tables.layout import MOST_NAMES, table_lines, wrapped
+from splitbrain.experiments.views.tables.layout import wrapped
+from splitbrain.experiments.views.tables.lines import MOST_NAMES, table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.comparison_details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
 from splitbrain.experiments.views.terminal.comparison_details import STYLES as STYLES

@@ -12,7 +12,8 @@ from splitbrain.experiments.results.overview.results import axes_of
 from splitbrain.experiments.views.overview.heads import first_leaders, head
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.tables import layout
+from splitbrain.experiments.views.tables.layout import text_lines
+from splitbrain.experiments.views.tables.lines import MOST_NAMES
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable, plain_rows
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
@@ -46,7 +47,7 @@ def print_harms(
 
 def print_metrics_heading(out: Console) -> None:
     """Set the tables of metrics apart from the account of what users got."""
-    lines = (Text(line, "dim") for line in layout.wrapped(RAW_METRICS, min(out.width, COLUMNS), ""))
+    lines = text_lines(RAW_METRICS, min(out.width, COLUMNS), "dim", indent="")
     print_lines(out, [Text("Raw metrics and checks", "bold"), *lines, ""])
 
 
@@ -54,7 +55,7 @@ class PeriodsView:
     """The periods of some designs, which a screen may try in several forms."""
 
     def __init__(self, variants: Mapping[str, Sequence[Run]], calm: Sequence[Run] = ()) -> None:
-        is_long = len(variants) > MOST_SIDE_BY_SIDE and max(map(len, variants)) >= layout.MOST_NAMES
+        is_long = len(variants) > MOST_SIDE_BY_SIDE and max(map(len, variants)) >= MOST_NAMES
         if axes := axes_of(variants) if is_long else {}:
             variants = dict(zip(map("/".join, zip(*axes.values(), strict=True)), variants.values(), strict=True))
         self._naming = "/".join(setting or "variant" for setting in axes)  # if the designs' own names are too long

@@ -28,7 +28,8 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.scenarios.table import harm_table
-from splitbrain.experiments.views.tables.layout import table_lines, wrapped
+from splitbrain.experiments.views.tables.layout import wrapped
+from splitbrain.experiments.views.tables.lines import table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, Lines, print_lines

@@ -8,7 +8,7 @@ from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.views.blocks.arranged import arranged
-from splitbrain.experiments.views.blocks.bands import bands_of
+from splitbrain.experiments.views.blocks.bands import bands_of, column_widths
 from splitbrain.experiments.views.blocks.block import (
     BLANK,
     ZERO,
@@ -24,7 +24,6 @@ from splitbrain.experiments.views.blocks.cluster import BlockCell, _without_lost
 from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.blocks.user_sets import named_user_sets
 from splitbrain.experiments.views.blocks.usual import usual_groups
-from splitbrain.experiments.views.blocks.widths import column_widths
 
 
 def column(title, *texts):

@@ -19,7 +19,8 @@ from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
 from splitbrain.experiments.views.scenarios import row_strips
 from splitbrain.experiments.views.strips import marks
-from splitbrain.experiments.views.tables import layout
+from splitbrain.experiments.views.tables.layout import wrapped
+from splitbrain.experiments.views.tables.lines import Footnotes, _column_widths, cell_lines
 from splitbrain.experiments.views.tables.markdown import escaped
 from splitbrain.experiments.views.tables.summary import ENDED_EARLY, NOT_CHECKED, with_summary
 from splitbrain.experiments.views.tables.table import HarmTable, plain_rows
@@ -105,17 +106,17 @@ def test_a_strip_draws_a_failure_that_was_in_flight_with_its_fault(has_failures,
 )
 def test_designs_stand_side_by_side_only_if_each_has_room(designs, title_length, width, expected):
     table = HarmTable(tuple("ab"[:designs]), plain_rows({"x" * title_length: ["fine"] * designs}))
-    assert layout._column_widths(table, width) == expected
+    assert _column_widths(table, width) == expected
 
 
 @pytest.mark.parametrize(("width", "expected"), [(12, ["one; two [1]"]), (11, ["one;", "two [1]"])])
 def test_a_statement_shares_a_line_only_if_all_of_it_fits(width, expected):
     statements = Statement("one", "fine"), Statement("two", "fine", note="why")
-    assert [line.plain for line in layout.cell_lines(statements, width, layout.Footnotes())] == expected
+    assert [line.plain for line in cell_lines(statements, width, Footnotes())] == expected
 
 
 def test_no_line_breaks_between_a_number_and_its_unit():
-    assert layout.wrapped("down 10 s", 7) == ["down", "  10 s"]
+    assert wrapped("down 10 s", 7) == ["down", "  10 s"]
 
 
 def test_only_what_has_a_meaning_in_markdown_is_escaped():

@@ -8,7 +8,7 @@ from support.stores.made_harms import grave
 from support.stores.made_periods import cut, failed, scenarios_of, stale, taking
 
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
-from splitbrain.experiments.views.tables.layout import table_lines
+from splitbrain.experiments.views.tables.lines import table_lines
 
 
 def down(seconds, who=""):

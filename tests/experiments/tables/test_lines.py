@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.views.tables.layout import table_lines
+from splitbrain.experiments.views.tables.lines import table_lines
 from splitbrain.experiments.views.tables.markdown import markdown_lines
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable, plain_rows
 
