@@ -26,7 +26,7 @@ from splitbrain.experiments.views.terminal.comparison_view import print_comparis
 from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.fitting import height
 from splitbrain.experiments.views.terminal.group_answer import judged_together
-from splitbrain.experiments.views.terminal.group_view import side_by_side
+from splitbrain.experiments.views.terminal.group_view import runs_by_variant
 from splitbrain.experiments.views.terminal.output import console
 from splitbrain.experiments.views.terminal.screen import print_screen
 from splitbrain.experiments.views.terminal.screen_notes import problem_lines
@@ -103,7 +103,7 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
     screen = screen_of(runs)
     lines = screen.splitlines()
     done = finished(runs)
-    problems = height(problem_lines(side_by_side(done), judged_together(done, whole=True)), 80)
+    problems = height(problem_lines(runs_by_variant(done), judged_together(done, whole=True)), 80)
     if len(chosen) <= 2:
         with patch.multiple("splitbrain.experiments.views.terminal.screen", FEW_LINES=0, LINES=0):
             shortest = screen_of(runs).splitlines()

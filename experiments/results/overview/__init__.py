@@ -11,7 +11,7 @@ check_results.py  a check's result, together with what the file expects of it
 broken.py         the checks and expectations that did not pass
 expectations.py   an expectation in words (measured.py: what it measured)
 caveats.py        notes on what a metric leaves out
-formatting.py     durations, sizes and the values of metrics as text
+formatting.py     the values of metrics, times and long lists as text
 fault_words.py    a fault's title (default_wording.py: that of a fault which declares none)
 fault_bars.py     the bars of faults in a timeline (command_records.py: what a summary keeps of commands)
 users.py          what a summary keeps of the table of users (stored.py: adds it to the runs of earlier releases)

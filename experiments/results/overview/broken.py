@@ -1,6 +1,6 @@
 """The checks and expectations that did not pass, and what runs left untested."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.define.plan import Plan, point_name
@@ -18,11 +18,12 @@ from splitbrain.experiments.results.overview.check_results import (
     other_expectations,
     result_word,
 )
+from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.measured import judged_by
-from splitbrain.experiments.results.store import Summary
+from splitbrain.experiments.results.store import Expected, Summary
 from splitbrain.experiments.text.plurals import counted
 
-MOST_UNTESTED = 3  # clauses in a group's line, and variants after a clause
+MOST_UNTESTED = 4  # clauses in a group's line, and variants after a clause
 
 
 class Broken(NamedTuple):
@@ -43,6 +44,12 @@ class Broken(NamedTuple):
         return f"{self.headline}: {self.because}"
 
 
+def unmet(expected: Iterable[Expected], metrics: Mapping[str, float | None]) -> list[Broken]:
+    """Those of some expectations that did not pass. `metrics` are those of their run; a group has none."""
+    not_passed = (line for line in expected if line.holds is not True)
+    return [Broken(line.text, result_word(line.holds), judged_by(line, metrics)) for line in not_passed]
+
+
 def all_broken(judged: Summary | Judged) -> list[Broken]:
     """The checks and expectations that did not pass.
 
@@ -57,9 +64,7 @@ def all_broken(judged: Summary | Judged) -> list[Broken]:
             tolerated_unknowns.append(Broken(name, result, details))
         elif result != PASSED:
             failures.append(Broken(name, result, details))
-    for line in other_expectations(judged.verdicts, judged.expect):
-        if line.holds is not True:
-            failures.append(Broken(line.text, result_word(line.holds), judged_by(line, judged.metrics)))
+    failures += unmet(other_expectations(judged.verdicts, judged.expect), judged.metrics)
     for name, reason in metric_errors(judged.no_value).items():
         failures.append(Broken(name, UNKNOWN, reason))
     is_explained = judged.ok or any(failure.outcome != EXPECTED_FAILURE for failure in failures)
@@ -114,8 +119,8 @@ def untested_in(runs: Iterable[tuple[Plan, Summary | None]]) -> list[str]:
     clauses = []
     for clause, variants in variants_by_clause.items():
         is_of_all = len(variants) == len(by_variant)
-        clauses.append(clause if is_of_all else f"{clause} ({', '.join(_first_few(variants))})")
-    return clauses if len(by_variant) == 1 else _first_few(clauses)
+        clauses.append(clause if is_of_all else f"{clause} ({', '.join(first_few(variants, MOST_UNTESTED))})")
+    return clauses if len(by_variant) == 1 else first_few(clauses, MOST_UNTESTED)
 
 
 def _untested_in_every_run(summaries: Sequence[Summary]) -> list[str]:
@@ -125,9 +130,3 @@ def _untested_in_every_run(summaries: Sequence[Summary]) -> list[str]:
     if not common and all(summary.untested for summary in summaries):
         return [f"something in every run, as with seed {first.seed}: {first.untested[0]}"]
     return common
-
-
-def _first_few(texts: list[str]) -> list[str]:
-    """The first texts, and "and 4 more". A single further text is kept, since "and 1 more" would save nothing."""
-    more = len(texts) - MOST_UNTESTED
-    return [*texts[:MOST_UNTESTED], f"and {more} more"] if more > 1 else texts

@@ -35,10 +35,9 @@ NOT_CHECKED = VariantCell("not checked")
 class Row(NamedTuple):
     """A result with a cell for each variant."""
 
-    name: str  # of a check or an expectation; of a metric or a wait, with its labels; or empty
+    name: str  # of a check or an expectation; of a metric, with its labels; or empty
     title: str
     cells: tuple[VariantCell, ...]
-    waits_ms: tuple[float | None, ...] = ()  # the medians that the cells of a wait show, since no metric has them
 
 
 def cell_of(metric: str, values: OverSeeds | None) -> VariantCell:

@@ -1,4 +1,6 @@
-"""Formats the values of metrics for tables, and times of a run."""
+"""Formats the values of metrics for tables, the times of a run, and long lists."""
+
+from collections.abc import Sequence
 
 from splitbrain.experiments.measure.metrics import Recovery, metric_definition
 from splitbrain.experiments.measure.over_seeds import bounded
@@ -35,3 +37,10 @@ def seconds(time_ns: int) -> str:
 def at(time_ns: int) -> str:
     """Format a time of the run in seconds, to the millisecond."""
     return f"{time_ns / 1e9:.3f} s"
+
+
+def first_few(texts: Sequence[str], most: int, plural: str = "") -> list[str]:
+    """At most so many texts. If there are more, the last one counts the rest: `and 4 more variants`."""
+    if len(texts) <= most:
+        return list(texts)
+    return [*texts[: most - 1], f"and {len(texts) - most + 1} more {plural}".rstrip()]

@@ -1,7 +1,7 @@
 """A metric of one or more runs as every view shows it: over the seeds, with bounds marked, and for the worst region."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias
 
 from splitbrain.experiments.measure.metrics import KEY_METRICS
@@ -95,15 +95,8 @@ def _text(name: str, values: OverSeeds | None, runs: Sequence[Metrics], number: 
 
 def regions_text(outages: Iterable[tuple[str | None, float] | None]) -> str:
     """Where the worst outages of some runs were, the most frequent region first: `in eu-west-1 or us-east-1`."""
-    regions = [region for region, _ in Counter(_regions_of(outages)).most_common()]
+    counts = Counter(region for region, outage_ms in filter(None, outages) if region and outage_ms)
+    regions = [region for region, _ in counts.most_common()]
     if len(regions) > 2:
         return f"in {regions[0]} or {len(regions) - 1} others"
     return f"in {' or '.join(regions)}" if regions else ""
-
-
-def _regions_of(outages: Iterable[tuple[str | None, float] | None]) -> Iterator[str]:
-    for outage in outages:
-        if outage is not None:
-            region, outage_ms = outage
-            if region and outage_ms:
-                yield region

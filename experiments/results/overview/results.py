@@ -29,7 +29,7 @@ from splitbrain.experiments.results.overview.check_results import (
     result_word,
 )
 from splitbrain.experiments.results.overview.expectations import expectation_words
-from splitbrain.experiments.results.overview.fault_titles import fault_titles
+from splitbrain.experiments.results.overview.measured import references
 from splitbrain.experiments.results.overview.readings import (
     ANSWERED,
     DOWNTIME,
@@ -71,20 +71,13 @@ class Overview(NamedTuple):
     variants: tuple[str, ...]
     checks: tuple[Row, ...]
     metrics: tuple[Row, ...]  # what users saw, then what the file names
-    expectations: tuple[Row, ...] = ()  # of single runs, titled in words
-    reasons: tuple[Row, ...] = ()  # the requests that were refused or failed, by reason
-    faults: Mapping[str, str] = {}  # by label: `n1 crashed at 20 s`
-    axes: Mapping[str, Sequence[str]] = {}  # if the variants are points of a matrix: their values of each setting
-    named: Sequence[str] = ()  # the metrics that the files expect, claim or define
+    expectations: tuple[Row, ...]  # of single runs, titled in words
+    reasons: tuple[Row, ...]  # the requests that were refused or failed, by reason
+    named: Sequence[str]  # the metrics that the files expect, claim or define
 
     @property
     def title(self) -> str:
         return ": ".join(text for text in (self.name, self.facts) if text)
-
-    @property
-    def rows(self) -> tuple[Row, ...]:
-        """All rows, in the order in which views show them."""
-        return (*self.checks, *self.metrics, *self.reasons, *self.expectations)
 
 
 def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_ok: bool = True) -> Overview:
@@ -100,6 +93,7 @@ def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_
     columns = columns_of(variants)
     name, facts = _heading(plans)
     user_defined = own_among(metric for summary in summaries for metric in summary.metrics)
+    named = named_metrics(plans)
     return Overview(
         name=name,
         facts=facts,
@@ -109,21 +103,16 @@ def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_
         statistic=statistic_name(max(map(len, variants.values()), default=0)),
         variants=tuple(variants),
         checks=tuple(_check_rows(columns)),
-        metrics=tuple(_metric_rows(plans, columns)),
+        metrics=tuple(_metric_rows(plans, columns, [*named[:MOST_NAMED], *user_defined[:MOST_NAMED]])),
         expectations=tuple(_expectation_rows(columns)),
         reasons=tuple(reason_rows(columns)),
-        faults=fault_titles(summaries),
-        axes=axes_of(variants),
-        named=list(dict.fromkeys((*named_metrics(plans), *user_defined))),
+        named=list(dict.fromkeys((*named, *user_defined))),
     )
 
 
 def columns_of(variants: Mapping[str, Sequence[Run]]) -> Columns:
     """The summaries of each variant's runs."""
-    columns = []
-    for runs in variants.values():
-        columns.append([summary for _, summary in runs])
-    return columns
+    return [[run.summary for run in runs] for runs in variants.values()]
 
 
 def axes_of(variants: Mapping[str, Sequence[Run]]) -> dict[str, list[str]]:
@@ -133,10 +122,7 @@ def axes_of(variants: Mapping[str, Sequence[Run]]) -> dict[str, list[str]]:
     """
     if not all(variants.values()):
         return {}
-    plans = []  # one of each variant
-    for runs in variants.values():
-        plan, _ = runs[0]
-        plans.append(plan)
+    plans = [runs[0].plan for runs in variants.values()]
     paths = dict.fromkeys(path for plan in plans for path in plan.matrix)
     axes = {}
     for path in paths:
@@ -178,7 +164,7 @@ def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -
     verdict = f"{ok_count} of {total} runs ok"
     if ok_count == total and not is_group_ok:
         return f"NOT OK as a group; {verdict}{limits}"
-    states = Counter(map(_state_word, summaries))
+    states = Counter(map(state_word, summaries))
     unknown_count = sum(map(_is_undecided, summaries))
     if unknown_count and is_group_ok:  # the word "unknown" must not hide a failure of the group
         failed_count = states["complete"] - ok_count - unknown_count
@@ -193,7 +179,7 @@ def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -
 
 def _verdict_of_one(summary: Summary, *, is_group_ok: bool) -> str:
     if summary.state != "complete":
-        return _state_word(summary)
+        return state_word(summary)
     if is_group_ok and summary.ok:
         verdict = "ok"
     elif is_group_ok and _is_undecided(summary) and not summary.lost_clients:
@@ -203,7 +189,7 @@ def _verdict_of_one(summary: Summary, *, is_group_ok: bool) -> str:
     return verdict + limits_text([summary])
 
 
-def _state_word(summary: Summary) -> str:
+def state_word(summary: Summary) -> str:
     """How a run ended. A bare "failed" would read as a failed check."""
     return "fabric failed" if summary.state == "failed" else summary.state
 
@@ -318,20 +304,16 @@ def _references(text: str) -> list[expect.Reference]:
     """The metrics of an expectation, or the one metric of a claim."""
     with suppress(ValueError):
         return [expect.reference(text)]
-    with suppress(ValueError):  # written in another release's grammar
-        return list(expect.parse(text).references)
-    return []
+    return references(text)
 
 
-def _metric_rows(plans: Sequence[Plan], columns: Columns) -> list[Row]:
+def _metric_rows(plans: Sequence[Plan], columns: Columns, named: Sequence[str]) -> list[Row]:
     """What users saw, then the metrics that the files name or define."""
     measured = [run.metrics for runs in columns for run in runs]
     losses = [name for name in key_metrics(measured) if name in (LOST, MISSING)]
     usual = as_in_cells([STALE, *losses], (run for runs in columns for run in runs))
     if any(metrics.get(TWO_LEADERS) for metrics in measured):
         usual.append(TWO_LEADERS)
-    user_defined = own_among(name for metrics in measured for name in metrics)
-    named = [*named_metrics(plans)[:MOST_NAMED], *user_defined[:MOST_NAMED]]
     return detailed_rows(columns, usual, named, plans=plans)
 
 

@@ -38,7 +38,7 @@ REGIONS_APART = 1.5  # regions get rows of their own if their median latencies d
 NEARLY_WORST = 0.8  # a downtime's note names the pools that had at least this share of the longest
 
 
-def user_rows(columns: Columns) -> Iterator[Row]:
+def _user_rows(columns: Columns) -> Iterator[Row]:
     """Availability and a closed loop's throughput for each workload, and the latency of each of its functions."""
     timelines = [_users(run) for runs in columns for run in runs]
     workloads = sorted({workload for users in timelines for workload in users.workloads})
@@ -99,8 +99,8 @@ def region_rows(columns: Columns) -> list[Row]:
 
 
 def detailed_rows(columns: Columns, usual: Sequence[str], named: Sequence[str], *, plans: Sequence[Plan]) -> list[Row]:
-    """The `user_rows`, the usual metrics that these don't cover, and the named ones; all only if they have a value."""
-    rows = list(user_rows(columns))
+    """The rows on users, the usual metrics that these don't cover, and the named ones; only those with a value."""
+    rows = list(_user_rows(columns))
     covered = {MetricName.parse(row.name).metric for row in rows} | {P50, P99}
     uncovered = [name for name in usual if name not in covered]
     for name in (*uncovered, *named):

@@ -31,17 +31,14 @@ def users_of(table: Table) -> UserTimeline:
     return UserTimeline(
         pools=tuple(_pool_steps(table, pool) for pool in table.pools),
         closed_loops=tuple(sorted(table.closed_loops)),
-        fault_throughputs_ops_s=_throughputs_ops_s(table, _spans(table, ("during",))),
-        calm_throughputs_ops_s=_throughputs_ops_s(table, _spans(table, CALM)),
+        fault_throughputs_ops_s=_throughputs_ops_s(table, ("during",)),
+        calm_throughputs_ops_s=_throughputs_ops_s(table, CALM),
     )
 
 
-def _spans(table: Table, stages: tuple[str, ...]) -> list[Span]:
-    return [window.span for window in table.windows if window.stage in stages]
-
-
-def _throughputs_ops_s(table: Table, spans: list[Span]) -> dict[str, float]:
-    """The throughput of each closed loop that has one in these spans."""
+def _throughputs_ops_s(table: Table, stages: tuple[str, ...]) -> dict[str, float]:
+    """The throughput of each closed loop that has one in the windows of these stages."""
+    spans = [window.span for window in table.windows if window.stage in stages]
     if not spans:
         return {}
     throughputs_ops_s = {}

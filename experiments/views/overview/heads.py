@@ -9,9 +9,8 @@ from splitbrain.experiments.results.harms.runs import Run
 
 def first_leaders(designs: Sequence[Sequence[Run]]) -> list[str]:
     """For each design, the regions of its first leaders: `eu or us`. Empty if its servers are in one region."""
-    all_regions = {
-        region for runs in designs for region in runs[0].plan.cluster.regions
-    }  # so a name is the same in all
+    # Regions are shortened among those of all designs, so that each has one name.
+    all_regions = {region for runs in designs for region in runs[0].plan.cluster.regions}
     texts = []
     for runs in designs:
         places = {short_region(summary.first_leader, all_regions) for _, summary in runs if summary.first_leader}

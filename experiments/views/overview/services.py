@@ -1,35 +1,31 @@
-"""The rows and columns of a table by service."""
+"""Which services and which metrics a table by service shows."""
 
 from collections.abc import Mapping
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
-from splitbrain.experiments.measure.metric_titles import title_of
 
-QUEUE = "queue_p99_ms"
+QUEUE, CALLS = "queue_p99_ms", "calls_made"
 _OUTCOMES = ("operations", "ok", "failed", "unknown_outcomes")
 _LATENCIES = ("latency_p50_ms", "latency_p99_ms")
-BY_SERVICE = {
-    title_of(name): name for name in (*_OUTCOMES, *_LATENCIES, QUEUE, "in_flight_max", "retries", "calls_made")
-}
-BY_CALLER = {title_of(name): name for name in ("operations", "throughput_ops_s", "unanswered", *_LATENCIES)}
+BY_SERVICE = (*_OUTCOMES, *_LATENCIES, QUEUE, "in_flight_max", "retries", CALLS)
+BY_CALLER = ("operations", "throughput_ops_s", "unanswered", *_LATENCIES)
 
 
-def by_service(
-    plan: Plan, metrics: Mapping[str, float], columns: Mapping[str, str]
-) -> tuple[dict[str, str], dict[str, str]]:
-    """What a table by service shows.
-
-    Args:
-        columns: head -> metric.
-
-    Returns: service -> the label of its metrics; the columns, without the time in queues where no service has workers.
-    """
+def shown_services(plan: Plan) -> list[str]:
+    """The names of all services. If their messages can't be read, only of those that clients call."""
     names = [part.name for part in plan.parts]
-    if not kind_of(plan).can("read_messages"):  # then only the requests of clients are known
-        called = {workload.service or names[0] for workload in plan.workloads}
-        names = [name for name in names if name in called]
-        columns = {head: metric for head, metric in columns.items() if metric != "calls_made"}
-    labels = {name: f"[service={name}]" for name in names}
-    has_queues = any(f"{QUEUE}{label}" in metrics for label in labels.values())
-    return labels, {head: metric for head, metric in columns.items() if metric != QUEUE or has_queues}
+    if kind_of(plan).can("read_messages"):
+        return names
+    called = {workload.service or names[0] for workload in plan.workloads}
+    return [name for name in names if name in called]
+
+
+def shown_metrics(plan: Plan, metrics: Mapping[str, float]) -> list[str]:
+    """Those of BY_SERVICE that a run can have. Only a service with workers has a queue."""
+    names = list(BY_SERVICE)
+    if not kind_of(plan).can("read_messages"):
+        names.remove(CALLS)
+    if not any(f"{QUEUE}[service={service}]" in metrics for service in shown_services(plan)):
+        names.remove(QUEUE)
+    return names

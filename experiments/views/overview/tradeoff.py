@@ -5,10 +5,9 @@ from math import ceil
 from typing import NamedTuple
 
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.results.overview.readings import as_in_cells, over_runs
+from splitbrain.experiments.results.overview.readings import STALE, as_in_cells, over_runs
 from splitbrain.experiments.results.store import Summary
 
-STALE = "stale_reads_share"
 LATENCY = "latency_mean_ms"  # with fast reads and slow writes, the median jumps from one to the other
 BAR_WIDTH = 24
 VALUE_WIDTH = 12  # of the value before a bar, with the spaces around it

@@ -5,11 +5,12 @@ from typing import NamedTuple
 
 from splitbrain.actors.load import BUSY
 from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.recording.services import caller
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.amounts import PRECISE, number_text, share_text
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.overview.services import BY_CALLER, BY_SERVICE, by_service
+from splitbrain.experiments.views.overview.services import BY_CALLER, shown_metrics, shown_services
 from splitbrain.experiments.views.report.call_graph import Arrow, Box, picture
 from splitbrain.experiments.views.report.elements import folded, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h
@@ -51,8 +52,8 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     for part in plan.parts:
         boxes.append(Box(part.name, part.name, counted(part.servers, "server"), saturation.get(part.name, "")))
     arrows = [(edge.box, edge.service, _arrow_label(edge, metrics)) for edge in edges]
-    labels, columns = by_service(plan, metrics, BY_SERVICE)
-    services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
+    columns = shown_metrics(plan, metrics)
+    services = [[name, *_cells(metrics, columns, f"[service={name}]")] for name in shown_services(plan)]
     callers = [[f"{edge.caller} → {edge.service}", *_cells(metrics, BY_CALLER, edge.label)] for edge in edges]
     about = "Requests after the warm-up, from clients and from other services. A latency is what the caller saw."
     return titled(
@@ -60,8 +61,8 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
         h("p", about, cls="lead"),
         h("div", picture(boxes, arrows), cls="calls-wide"),
         steps(boxes, arrows, saturation),
-        table(["service", *columns], services, figures=1),
-        folded("By caller", table(["caller and service", *BY_CALLER], callers, figures=1)),
+        table(["service", *map(title_of, columns)], services, figures=1),
+        folded("By caller", table(["caller and service", *map(title_of, BY_CALLER)], callers, figures=1)),
     )
 
 
@@ -97,8 +98,8 @@ def _step(box: Box, arrows: Sequence[Arrow], mark: str | None) -> Markup:
     return h("li", h("strong", box.name), f" {about}", h("ul", calls) if calls else None, cls=mark and "saturated")
 
 
-def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str) -> list[Child]:
-    return [precise_value(metric, metrics.get(metric + label)) for metric in columns.values()]
+def _cells(metrics: Mapping[str, float], columns: Sequence[str], label: str) -> list[Child]:
+    return [precise_value(metric, metrics.get(metric + label)) for metric in columns]
 
 
 def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str, str]:

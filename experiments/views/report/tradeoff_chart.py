@@ -4,7 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.views.overview.tradeoff import LATENCY, STALE, Point, chart_points
+from splitbrain.experiments.results.overview.readings import STALE
+from splitbrain.experiments.views.overview.tradeoff import LATENCY, Point, chart_points
 from splitbrain.experiments.views.report.axes import Axis, grid_line, linear_ticks
 from splitbrain.experiments.views.report.elements import note, titled
 from splitbrain.experiments.views.report.markup import Markup, h

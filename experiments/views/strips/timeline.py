@@ -111,13 +111,9 @@ def _variant(name: str, runs: Sequence[Run], failed_by_seed: Mapping[int, int]) 
     That is the median of all its runs if their faults come at the same times. Otherwise a median has no meaning, and
     it is the run of the worst seed.
     """
-
-    def worst_first(run: Run) -> tuple[int, int]:
-        plan, _ = run
-        return -failed_by_seed[plan.seed], plan.seed
-
     plans, summaries, timelines = [], [], []
-    for plan, summary in sorted(runs, key=worst_first):
+    worst_first = sorted(runs, key=lambda run: (-failed_by_seed[run.plan.seed], run.plan.seed))
+    for plan, summary in worst_first:
         if summary.effects and summary.effects.timeline and summary.users:
             plans.append(plan)
             summaries.append(summary)

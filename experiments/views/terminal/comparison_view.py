@@ -17,7 +17,7 @@ from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
-from splitbrain.experiments.views.tables.layout import wrapped
+from splitbrain.experiments.views.tables.layout import text_lines
 from splitbrain.experiments.views.tables.lines import MOST_NAMES, table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.comparison_details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
@@ -45,10 +45,10 @@ def print_comparison(
     has_tables = full or gate is not None or not compared_fabrics(comparison)
     tables = shown_tables(comparison, full=full, gate=gate) if has_tables else []
     for title, table in tables:
-        print_lines(out, (Text(), *_wrapped([title], width, "bold")))
+        print_lines(out, (Text(), *text_lines(title, width, "bold")))
         short = _short_names(comparison, table)
         if short:
-            print_lines(out, _wrapped([f"by {short.corner}:"], width, "dim"))
+            print_lines(out, text_lines(f"by {short.corner}:", width, "dim"))
         print_lines(out, _table_lines(table._replace(designs=short.names) if short else table, width, full=full))
     if full:
         print_details(out, comparison, by_name=requested)
@@ -77,7 +77,7 @@ def _gate_lines(gate: Gate | None, width: int) -> Iterator[Text]:
         return
     if gate.command:  # not wrapped, so that it can be copied
         yield Text(f"more seeds: `{gate.command}`")
-    yield from _wrapped([str(gate)], width, "bold")
+    yield from text_lines(str(gate), width, "bold")
 
 
 def _short_names(comparison: Comparison, table: HarmTable) -> ShortNames | None:
@@ -97,11 +97,11 @@ def _caveats(comparison: Comparison, width: int, *, full: bool) -> list[Text]:
     lines = list(_wrapped((f"warning: {text}" for text in comparison.warnings), width, "yellow"))
     lines += _wrapped((f"note: {text}" for text in notes), width)
     if more := len(comparison.notes) - len(notes):
-        lines += _wrapped([f"--full adds {counted(more, 'more note')}"], width, "dim")
+        lines += text_lines(f"--full adds {counted(more, 'more note')}", width, "dim")
     if lines and has_design_table(comparison):
         lines.append(Text())
     return lines
 
 
 def _wrapped(texts: Iterable[str], width: int, style: str = "") -> Iterator[Text]:
-    return (Text(line, style) for text in texts for line in wrapped(text, width))
+    return (line for text in texts for line in text_lines(text, width, style))

@@ -44,11 +44,9 @@ class Ending(NamedTuple):
         """The sentences or the table, for a terminal."""
         if self.screen:
             return self.screen.table_lines(width)
-        from rich.text import Text
+        from splitbrain.experiments.views.tables.layout import text_lines
 
-        from splitbrain.experiments.views.tables.layout import wrapped
-
-        return [Text(line, "bold") for text in self.sentences for line in wrapped(text, width)]
+        return [line for text in self.sentences for line in text_lines(text, width, "bold")]
 
     def markdown(self) -> list[str]:
         """The same in Markdown. It begins with an empty line."""

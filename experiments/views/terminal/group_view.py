@@ -1,7 +1,7 @@
 """All results of a group, for `show` and `run --full`: a row for each run, then the variants side by side."""
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from rich.console import Console
@@ -26,7 +26,7 @@ from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
 from splitbrain.experiments.results.overview.results import named_metrics
 from splitbrain.experiments.results.overview.user_rows import detailed_rows, reason_rows, region_rows
-from splitbrain.experiments.results.store.summary import GroupExpected
+from splitbrain.experiments.results.store.summary import GroupExpected, Summary
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
@@ -86,10 +86,10 @@ def print_group(
     is_complete = sum(run.summary.state == "complete" for run in done) == total
     checks = f"; passed in all: {', '.join(valid)}" if valid and is_complete else ""
     short = sum(bool(run.summary.steps_called_untested) for run in done)
-    untested = f", {short} with a step not tested" * bool(short)
+    untested = f", {short} with a step not tested" if short else ""
     out.print(f"{ok_count} of {total} runs ok{untested}{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
     print_untested(out, untested_in((run.plan, run.summary) for run in done))
-    variants = side_by_side(done)
+    variants = runs_by_variant(done)
     print_lines(out, (Text(line, style=YELLOW) for line in (*cluster_note_lines(variants), *remark_lines(variants))))
     print_broken_of(out, done, group)
 
@@ -106,8 +106,7 @@ def print_all_metrics(out: Console, done: Sequence[Finished]) -> None:
     out.print()
     print_lines(out, by_column(statistic or "metric", list(variants), rows, out.width))
     reasons = {name: reason for run in done for name, reason in run.summary.no_value.items()}
-    for line in of_missing_values(reasons, labelled=True):
-        out.print(line, soft_wrap=True)
+    print_lines(out, of_missing_values(reasons, labelled=True))
 
 
 def _interrupted(done: Sequence[Finished]) -> str:
@@ -127,28 +126,25 @@ def group_view(
     if ending is None:  # a program of an earlier release has not compared the designs
         ending = ending_of(done)
     print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
-    columns = side_by_side(done)
-    variants = {name: [Run(run.plan, run.summary) for run in runs] for name, runs in columns.items()}
+    variants = runs_by_variant(done)
+    summaries = {name: [run.summary for run in runs] for name, runs in variants.items()}
     print_strips(out, variants)
     print_harms(out, variants, ending)
     print_metrics_heading(out)
     out.print(_runs(done))
-    measured = {name: [run.summary.metrics for run in runs] for name, runs in columns.items()}
+    measured = {name: [run.metrics for run in runs] for name, runs in summaries.items()}
     if ran_out := clients_ran_out_in(measured):
         out.print(Text(ran_out, style=YELLOW), soft_wrap=True)
     out.print()
     if len(done) > 1:
-        print_lines(out, _tables(done, out.width))
-        for line in leader_lines({name: [run.summary for run in runs] for name, runs in columns.items()}):
-            out.print(line, soft_wrap=True)
-        out.print()
-    if len(columns) > 1:
+        print_lines(out, [*_metrics_grid(done, summaries, out.width), *leader_lines(summaries), ""])
+    if len(variants) > 1:
         _print_curves(out, measured)
         _print_surfaces(out, done)
-        print_models(out, {name: [run.summary.verdicts for run in runs] for name, runs in columns.items()})
+        print_models(out, {name: [run.verdicts for run in runs] for name, runs in summaries.items()})
         print_staleness(out, measured)
     plans = [run.plan for run in done]
-    print_phases(out, {name: [run.summary for run in runs] for name, runs in columns.items()}, plans)
+    print_phases(out, summaries, plans)
     if expected:
         out.print(verdicts_table({}, expected, {}, plans=plans))
         out.print()
@@ -227,6 +223,11 @@ def side_by_side(done: Sequence[Finished]) -> dict[str, list[Finished]]:
     return by_short_name(done, lambda run: run.plan)
 
 
+def runs_by_variant(done: Sequence[Finished]) -> dict[str, list[Run]]:
+    """The plans and summaries of the runs `side_by_side`."""
+    return by_short_name([Run(run.plan, run.summary) for run in done], lambda run: run.plan)
+
+
 def _runs(done: Sequence[Finished]) -> TextTable:
     """A row for each run, with those of its checks that did not pass."""
     names = short_names(run.plan for run in done)
@@ -265,10 +266,9 @@ def _not_passed(run: Finished) -> str:
     return ", ".join(f"{name} {result}" for name, result, _ in results if result != PASSED)
 
 
-def _tables(done: Sequence[Finished], width: int) -> Lines:
-    """The tables of `run`, with the other key metrics."""
-    variants = side_by_side(done)
-    columns = [[run.summary for run in runs] for runs in variants.values()]
+def _metrics_grid(done: Sequence[Finished], variants: Mapping[str, Sequence[Summary]], width: int) -> Lines:
+    """The table of the variants: what users saw, the other key metrics, and those that the file names."""
+    columns = list(variants.values())
     plans = [run.plan for run in done]
     named = metrics_named((run.plan, run.summary.metrics) for run in done)
     usual = as_in_cells(named, (run.summary for run in done))
@@ -276,4 +276,4 @@ def _tables(done: Sequence[Finished], width: int) -> Lines:
     if not any(plan.chaos for plan in plans):  # otherwise the table of phases has the regions
         rows += [row for row in region_rows(columns) if row not in rows]
     corner = statistic_name(max(map(len, columns))) or "metric"
-    yield from grid(corner, list(variants), [*rows, *reason_rows(columns)], width)
+    return grid(corner, list(variants), [*rows, *reason_rows(columns)], width)

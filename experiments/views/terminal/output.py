@@ -10,7 +10,7 @@ import os
 import signal
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -68,7 +68,7 @@ def answering(command: Command) -> Callable[..., None]:
 
     @wraps(command)
     def body(*, as_json: bool, **options: Any) -> None:
-        with _stdout_to_stderr() if as_json else _as_it_is():
+        with _stdout_to_stderr() if as_json else nullcontext():
             answer = answer_of(command, options)
         try:
             if as_json:
@@ -263,8 +263,3 @@ def _stdout_to_stderr() -> Iterator[None]:
         sys.stdout = stdout
         os.dup2(saved_fd, 1)
         os.close(saved_fd)
-
-
-@contextmanager
-def _as_it_is() -> Iterator[None]:
-    yield

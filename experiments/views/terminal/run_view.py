@@ -52,7 +52,7 @@ from splitbrain.experiments.results.overview.readings import (
     summary_text,
     value_in,
 )
-from splitbrain.experiments.results.overview.results import limits_text, named_metrics
+from splitbrain.experiments.results.overview.results import limits_text, named_metrics, state_word
 from splitbrain.experiments.results.overview.user_rows import reason_rows
 from splitbrain.experiments.results.store import Expected, Summary
 from splitbrain.experiments.results.store.lag import lag_bound
@@ -69,6 +69,7 @@ from splitbrain.experiments.views.overview.claim_words import (
     subject_text,
     verdict_text,
 )
+from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import plain_table, run_label
 from splitbrain.experiments.views.terminal.phases_view import print_phases
@@ -117,8 +118,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, calm: Seque
         if summary.effects.faults:
             out.print()
             out.print(faults_table(summary.effects))
-        for remark in summary.remarks_beside_harms:
-            out.print(remark, soft_wrap=True)
+        print_lines(out, summary.remarks_beside_harms)
     out.print()
     print_phases(out, {"": [summary]}, [plan])
     print_staleness(out, {"": [summary.metrics]})
@@ -168,8 +168,7 @@ def print_metrics(out: Console, plan: Plan, summary: Summary, *, labels: bool = 
         if labels or (not MetricName.parse(name).labels and (name not in OF_OUTAGES or name in named)):
             table.add_row(with_margin(name, name, [plan]), summary_text(name, [summary], precise_value))
     out.print(table)
-    for line in caveats.of_missing_values(summary.no_value, labelled=labels):
-        out.print(line, soft_wrap=True)
+    print_lines(out, caveats.of_missing_values(summary.no_value, labelled=labels))
 
 
 def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
@@ -282,7 +281,7 @@ def faults_table(effects: Effects) -> Table:
             name = f"{fault.fault} ({name})"
         table.add_row(name, hit, seconds(fault.injected_ns), *cells)
     if effects.injected > len(effects.faults):
-        table.add_row("...", f"and {effects.injected - len(effects.faults)} more", *[""] * 5)
+        table.add_row("...", f"and {effects.injected - len(effects.faults)} more")
     return table
 
 
@@ -316,7 +315,7 @@ def word(value: bool | str, *, yes: str = PASSED, no: str = FAILED) -> Text:
 
 def ended(summary: Summary) -> Text:
     """Whether a run is ok, or why it ended early."""
-    label = "fabric failed" if summary.state == "failed" else run_label(summary.state, ok=summary.ok)
+    label = run_label(state_word(summary), ok=summary.ok)
     limits = limits_text([summary]) if summary.state == "complete" else ""
     return Text(label + limits, style=GREEN if label == "ok" else RED)
 

@@ -25,7 +25,7 @@ from splitbrain.experiments.views.overview.metric_lines import metric_rows, usua
 from splitbrain.experiments.views.periods.final_state import final_statements
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, LINES, Lines, height, print_lines
-from splitbrain.experiments.views.terminal.group_view import more_and_page, side_by_side, store_option_of
+from splitbrain.experiments.views.terminal.group_view import more_and_page, runs_by_variant, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import MOST_SIDE_BY_SIDE, PeriodsView, whole_width, width_of
 from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, replay_of
 from splitbrain.experiments.views.terminal.screen_notes import as_expected_lines, problem_lines
@@ -65,14 +65,13 @@ def print_screen(
         ending: the comparison of its designs.
         is_whole: take the first form, however long it is.
     """
-    by_variant, width = side_by_side(done), out.width if is_whole else width_of(out)
-    variants = {name: [Run(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
+    variants, width = runs_by_variant(done), out.width if is_whole else width_of(out)
     results = overview(variants, total=total, is_group_ok=together.is_met)
     is_few = len(variants) <= MOST_SIDE_BY_SIDE
     has_strips = is_whole or not ending.is_table or len(variants) <= MOST_WITH_STRIPS
     setup = what_ran_in_short([(run.plan, run.summary) for run in done], width)
     descriptions = [" ".join(text.split()) for text in results.descriptions]
-    remarks = [*problem_lines(by_variant, together), *more, *_commands(done, group, total, width)]
+    remarks = [*problem_lines(variants, together), *more, *_commands(done, group, total, width)]
     table_width = whole_width(out) if ending.is_table and not is_whole else width
     answer = ending.lines(table_width)
     has_requests = any(run.impact.users for runs in variants.values() for run in runs)
@@ -92,7 +91,11 @@ def print_screen(
     def draw(form: Form) -> list[Text | str]:
         has_context, is_short = form < Form.NO_CONTEXT, form >= Form.NO_CHART
         parts: list[Lines] = [
-            [_heading(results, untested_count(variants.values()), width), *descriptions * has_context, *setup],
+            [
+                _heading(results, untested_count(variants.values()), width),
+                *(descriptions if has_context else ()),
+                *setup,
+            ],
             () if is_short else chart,
         ]
         if has_strips:
@@ -100,7 +103,7 @@ def print_screen(
             parts.append(strips_in(has_leaders=strip_form < Form.NO_LEADERS, is_brief=strip_form >= Form.ONE_STRIP))
         parts += [
             table(has_context=has_context and is_few),
-            [*(as_expected_lines(by_variant, together, results) if has_context else ()), *remarks],
+            [*(as_expected_lines(variants, together, results) if has_context else ()), *remarks],
             answer,
         ]
         return _joined(parts)

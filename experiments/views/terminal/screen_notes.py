@@ -14,27 +14,26 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.claims import JudgedClaim
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview import caveats
-from splitbrain.experiments.results.overview.broken import Broken, all_broken, untested_in
+from splitbrain.experiments.results.overview.broken import Broken, all_broken, unmet, untested_in
 from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
     PASSED,
     UNKNOWN,
     check_results,
-    result_word,
 )
 from splitbrain.experiments.results.overview.expectations import expectation_words
-from splitbrain.experiments.results.overview.measured import judged_by, references
+from splitbrain.experiments.results.overview.formatting import first_few
+from splitbrain.experiments.results.overview.measured import references
 from splitbrain.experiments.results.overview.results import Overview, named_metrics
 from splitbrain.experiments.results.store.summary import untested_line
-from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.claim_words import measured_text, verdict_text
 from splitbrain.experiments.views.terminal.fitting import Lines
 from splitbrain.experiments.views.terminal.run_view import RED, YELLOW
 
-ByVariant: TypeAlias = Mapping[str, Sequence[Finished]]
+ByVariant: TypeAlias = Mapping[str, Sequence[Run]]
 
 MOST_FAILURES = 6
 MOST_STATEMENTS = 6  # of claims
@@ -80,7 +79,7 @@ def problem_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
     """The claims, why runs are not ok, and the warnings. No screen is too small for these."""
     yield from _claims(together.claims)
     yield from (line for text in _failures(variants, together) for line in text.split())
-    runs = [Run(run.plan, run.summary) for run in chain.from_iterable(variants.values())]
+    runs = list(chain.from_iterable(variants.values()))
     untested = untested_line(untested_in(runs))
     notes, remarks = _note_lines(variants, _notes), remark_lines(variants)
     shown = [*notes[:MOST_NOTES], *remarks[: MOST_REMARKS if len(variants) == 1 else 1]]
@@ -112,9 +111,8 @@ def _failures(variants: ByVariant, together: GroupJudgement) -> Iterator[Text]:
     found = sorted(_broken(variants), key=lambda one: one[2].outcome != FAILED)
     unexpected = [one for one in found if one[2].outcome != EXPECTED_FAILURE]
     texts = _once((where, _failure(run, one, is_brief=index > 0)) for index, (where, run, one) in enumerate(unexpected))
-    of_group = (line for line in together.expected if line.holds is not True)
-    texts += [Broken(line.text, result_word(line.holds), judged_by(line, {})).text for line in of_group]
-    yield from (Text(text, style="" if together.ok else RED) for text in _first(texts, MOST_FAILURES, "result"))
+    texts += [broken.text for broken in unmet(together.expected, {})]
+    yield from (Text(text, style="" if together.ok else RED) for text in first_few(texts, MOST_FAILURES, "results"))
 
 
 def _once(texts: Iterable[tuple[str, str]], *, unless_in: int = 0) -> list[str]:
@@ -123,17 +121,17 @@ def _once(texts: Iterable[tuple[str, str]], *, unless_in: int = 0) -> list[str]:
     for where, text in dict.fromkeys(texts):
         places.setdefault(text, []).append(where)
     return [
-        text if len(where) == unless_in > 1 else _placed("; ".join(_first(where, MOST_NAMES, "variant")), text)
+        text if len(where) == unless_in > 1 else _placed("; ".join(first_few(where, MOST_NAMES, "variants")), text)
         for text, where in places.items()
     ]
 
 
-def _broken(variants: ByVariant) -> Iterator[tuple[str, Finished, Broken]]:
+def _broken(variants: ByVariant) -> Iterator[tuple[str, Run, Broken]]:
     """Each result that is not a pass, with its first run in each variant and the words that name that run.
 
     An unknown result comes only once, since the table says which variants have it.
     """
-    found: dict[tuple[str, str, str], list[tuple[str, Finished, Broken]]] = {}
+    found: dict[tuple[str, str, str], list[tuple[str, Run, Broken]]] = {}
     for variant, runs in variants.items():
         for run in runs:
             summary = run.summary.beside_harms
@@ -144,18 +142,21 @@ def _broken(variants: ByVariant) -> Iterator[tuple[str, Finished, Broken]]:
                 found.setdefault(key, []).append((variant, run, broken))
     for (variant, run, broken), *others in found.values():
         more = sum(variant == other for other, *_ in others)
-        where = _where(variant, run, variants) + f" and {more} more" * bool(more)
+        where = _where(variant, run, variants) + (f" and {more} more" if more else "")
         yield where, run, _without_scope(broken, run) if len(variants) > 1 else broken
 
 
-def _without_scope(broken: Broken, run: Finished) -> Broken:
+def _without_scope(broken: Broken, run: Run) -> Broken:
     """An expectation without the variants before its colon, for a line that begins with the variant."""
     is_expectation = any(line.text == broken.name for line in run.summary.expect)
     return broken._replace(name=broken.name.split(":", 1)[-1].strip()) if is_expectation else broken
 
 
-def _where(variant: str, run: Finished, variants: ByVariant) -> str:
-    parts = [variant] * (len(variants) > 1) + [f"seed {run.plan.seed}"] * (len(variants[variant]) > 1)
+def _where(variant: str, run: Run, variants: ByVariant) -> str:
+    """What sets a run apart from the others: `raft, seed 3`."""
+    parts = [variant] if len(variants) > 1 else []
+    if len(variants[variant]) > 1:
+        parts.append(f"seed {run.plan.seed}")
     return ", ".join(parts)
 
 
@@ -163,7 +164,7 @@ def _placed(where: str, text: str) -> str:
     return f"{where}: {text}" if where else text
 
 
-def _failure(run: Finished, broken: Broken, *, is_brief: bool) -> str:
+def _failure(run: Run, broken: Broken, *, is_brief: bool) -> str:
     if broken.name not in run.summary.verdicts:
         return "; ".join((broken.text, *caveats.caveats(broken.name, run.summary.metrics)))
     anomaly = run.summary.anomalies.get(broken.name)
@@ -198,7 +199,7 @@ def cluster_note_lines(variants: ByVariant) -> list[str]:
     return _note_lines(variants, lambda run: _notes(run) if run.summary.machines else ())
 
 
-def _note_lines(variants: ByVariant, notes_in: Callable[[Finished], Iterable[str]]) -> list[str]:
+def _note_lines(variants: ByVariant, notes_in: Callable[[Run], Iterable[str]]) -> list[str]:
     """The notes of each variant's first run that has any; those of its other runs mostly differ only in numbers."""
     notes = []
     for variant, runs in variants.items():
@@ -207,18 +208,17 @@ def _note_lines(variants: ByVariant, notes_in: Callable[[Finished], Iterable[str
     return [f"note: {text}" for text in _once(notes, unless_in=len(variants))]
 
 
-def _remarks(run: Finished) -> Iterator[str]:
+def _remarks(run: Run) -> Iterator[str]:
     if effects := run.summary.effects:
         yield from (remark for remark in run.summary.remarks_beside_harms if remark != effects.recovery_note)
 
 
-def _notes(run: Finished) -> Iterator[str]:
+def _notes(run: Run) -> Iterator[str]:
     """A run's notes, and why a metric of its file has no value."""
     summary = run.summary
-    unmet = (metric.name for line in summary.expect if line.holds is False for metric in references(line.text))
-    if any(name.startswith(BY_ROUTES) for name in unmet) and any(
-        part.system.settings.get("avoid_silent") for part in run.plan.parts
-    ):
+    of_unmet = (metric.name for line in summary.expect if line.holds is False for metric in references(line.text))
+    avoids_silent = any(part.system.settings.get("avoid_silent") for part in run.plan.parts)
+    if any(name.startswith(BY_ROUTES) for name in of_unmet) and avoids_silent:
         yield "if the expectations rely on Dynamo's routes before 0.12 (`avoid_silent`), add `defaults: 3`"
     yield from (short_lists(note) for note in summary.notes if note != clients_ran_out(summary.metrics))
     explained = {broken.because for broken in all_broken(summary)}
@@ -226,9 +226,3 @@ def _notes(run: Finished) -> Iterator[str]:
     for name in dict.fromkeys(name for name in named if name in summary.no_value):
         if not any(summary.no_value[name] in because for because in explained):
             yield f"no value for {name}: {summary.no_value[name]}"
-
-
-def _first(lines: Sequence[str], most: int, noun: str) -> Sequence[str]:
-    if len(lines) <= most:
-        return lines
-    return [*lines[: most - 1], f"and {len(lines) - most + 1} more {noun}s"]

@@ -5,18 +5,19 @@ from collections.abc import Callable, Mapping
 from rich.table import Table
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.views.overview.services import BY_SERVICE, by_service
+from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.views.overview.services import BY_SERVICE, shown_metrics, shown_services
 from splitbrain.experiments.views.terminal.output import plain_table
 
-COLUMNS = {f"{title} ms" if name.endswith("_ms") else title: name for title, name in BY_SERVICE.items()}
+COLUMNS = {f"{title_of(name)} ms" if name.endswith("_ms") else title_of(name): name for name in BY_SERVICE}
 
 
 def services_table(plan: Plan, metrics: Mapping[str, float], cell: Callable[[str, float | None], str]) -> Table | None:
     """A table of requests from clients and other services, after warm-up; None for a single system."""
     if len(plan.parts) < 2:
         return None
-    labels, columns = by_service(plan, metrics, COLUMNS)
-    table = plain_table("service", *columns, right=1)
-    for name, label in labels.items():
-        table.add_row(name, *(cell(metric, metrics.get(metric + label)) for metric in columns.values()))
+    shown = shown_metrics(plan, metrics)
+    table = plain_table("service", *(head for head, name in COLUMNS.items() if name in shown), right=1)
+    for service in shown_services(plan):
+        table.add_row(service, *(cell(name, metrics.get(f"{name}[service={service}]")) for name in shown))
     return table

@@ -13,10 +13,9 @@ from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
-from splitbrain.experiments.results.overview.broken import Broken, all_broken
-from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations, result_word
+from splitbrain.experiments.results.overview.broken import all_broken, unmet
+from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations
 from splitbrain.experiments.results.overview.expectations import expectation_words
-from splitbrain.experiments.results.overview.measured import judged_by
 from splitbrain.experiments.results.overview.results import fabrics_text, verdict_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.summary import untested_line
@@ -28,7 +27,7 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.scenarios.table import harm_table
-from splitbrain.experiments.views.tables.layout import wrapped
+from splitbrain.experiments.views.tables.layout import text_lines, wrapped
 from splitbrain.experiments.views.tables.lines import table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
@@ -118,7 +117,7 @@ def _heading(table: Survival, width: int, together: GroupJudgement, *, total: in
     gap = width - len(title) - len(verdict)
     if gap > 1:
         return [Text.assemble((title, "bold"), " " * gap, verdict)]
-    return [*(Text(line, "bold") for line in wrapped(title, width)), verdict]
+    return [*text_lines(title, width, "bold"), verdict]
 
 
 def _places(table: Survival) -> Iterator[tuple[str, str, Place]]:
@@ -154,8 +153,7 @@ def _problems(table: Survival, together: GroupJudgement) -> Iterator[str]:
             if broken.outcome != EXPECTED_FAILURE:
                 found.setdefault(broken.headline, []).append(f"{where}: {broken.because}")
     yield from (f"{headline} in {counted(len(runs), 'run')}; {runs[0]}" for headline, runs in found.items())
-    unmet = (line for line in together.expected if line.holds is not True)
-    yield from (Broken(line.text, result_word(line.holds), judged_by(line, {})).text for line in unmet)
+    yield from (broken.text for broken in unmet(together.expected, {}))
     yield from (f'the claim "{claim.says}" is not as declared' for claim in together.claims if not claim.as_declared)
 
 
@@ -182,7 +180,7 @@ def _passed(table: Survival, together: GroupJudgement) -> Iterator[str]:
             held[row.title] = held.get(row.title, True) and line.holds is True
     for text, held in results.items():
         if all(held.values()):
-            where = f" ({some(list(held))})" * (len(held) < len(table.rows))
+            where = f" ({some(list(held))})" if len(held) < len(table.rows) else ""
             yield f"expect: {expectation_words(text)}: passed{where}"
     yield from filter(None, [unanswered_warning(table.runs, together)])
 
@@ -190,7 +188,7 @@ def _passed(table: Survival, together: GroupJudgement) -> Iterator[str]:
 def _commands(table: Survival, group: str, width: int, *, is_full: bool) -> Iterator[str]:
     """They explain or open the gravest cell."""
     design, selector, place = gravest_place(table)
-    variant = f" --variant {shlex.quote(design)}" * (len(table.designs) > 1)
+    variant = f" --variant {shlex.quote(design)}" if len(table.designs) > 1 else ""
     can_try = place.design_cell.topics and not why_no_changes(place.shown[0])
     command = "why:    splitbrain why" if can_try else "cell:   splitbrain show"
     yield f"{command} {group}{variant} --scenario {shlex.quote(selector.partition('@')[0])}"
