@@ -28,6 +28,9 @@ class TextTable(Table):
             column.justify, column.no_wrap = "right", True
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        if not self.columns or not self.show_header or self.title or self.caption:  # only rich can draw these
+            yield from super().__rich_console__(console, options)
+            return
         rows = [Row(str(row.style or "")) for row in self.rows]
         lines = column_lines(_columns(console, self), rows, options.max_width, least_gap=SMALL_GAP, evenly=True)
         yield Text("\n", no_wrap=True, overflow="ignore").join(lines)
