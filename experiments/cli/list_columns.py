@@ -18,7 +18,7 @@ from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.index import Entry, NoAnswers, remember
 from splitbrain.experiments.results.store.listed_plans import ListedPlans, no_such_name, paths_ending_in
 from splitbrain.experiments.results.store.summary import Summary
-from splitbrain.experiments.text.amounts import share_text, time_text
+from splitbrain.experiments.text.amounts import ROUGH, share_text, time_text
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys, sorted_indexes
 from splitbrain.experiments.views.terminal.output import run_label
@@ -79,7 +79,7 @@ def _no_answers_text(entry: Entry) -> str:
     length_ms, is_bound = entry.no_answers or NoAnswers()
     if not length_ms:
         return "" if length_ms is None else "0 s"
-    return bounded(time_text(length_ms), is_bound=is_bound)
+    return bounded(time_text(length_ms, ROUGH), is_bound=is_bound)
 
 
 USUAL = (

@@ -6,6 +6,7 @@ Each function takes the significant `digits` to show. It never drops one that st
 from collections.abc import Sequence
 from math import floor, isfinite, log10
 
+ROUGH = 1  # for lengths of time that are known only to the gap between two requests: `0.3 s`, `1.5 s`, `60 ms`
 SHORT = 2  # digits in phrases and blocks: `1.5 s`, `181 ms`
 PRECISE = 4  # in tables of metrics: `1.523 s`, `181.2 ms`
 
@@ -30,12 +31,14 @@ def amount_text(value: float, unit: str, digits: int = SHORT) -> str:
 
 def time_text(time_ms: float, digits: int = SHORT) -> str:
     """A measured duration: `0.5 ms`, `181 ms`, `1.4 s`, `11 s`."""
-    return _in_largest_unit(time_ms, _TIME_UNITS_MS, digits)
+    if digits == ROUGH and 95 <= time_ms < 1_000:  # `300 ms` would seem exact
+        return f"{_with_decimals(time_ms / 1_000, 1)} s"
+    return _in_largest_unit(time_ms, _TIME_UNITS_MS, max(digits, SHORT))
 
 
-def time_range_text(low_ms: float, high_ms: float) -> str:
+def time_range_text(low_ms: float, high_ms: float, digits: int = SHORT) -> str:
     """`180 to 400 ms`, `400 ms to 2 s`, or a single duration if both read alike."""
-    low, high = time_text(low_ms), time_text(high_ms)
+    low, high = time_text(low_ms, digits), time_text(high_ms, digits)
     if low == high:
         return high
     _, _, unit = high.partition(" ")

@@ -4,7 +4,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.text.amounts import PRECISE, SHORT, amount_text, share_text, time_range_text, time_text
+from splitbrain.experiments.text.amounts import (
+    PRECISE,
+    ROUGH,
+    SHORT,
+    amount_text,
+    share_text,
+    time_range_text,
+    time_text,
+)
 
 DIGITS = st.sampled_from([SHORT, 3, PRECISE])
 
@@ -42,6 +50,11 @@ def test_a_share_between_none_and_all_never_reads_as_either(share, digits):
 )
 def test_an_amount_has_the_largest_unit_that_it_fills(value, unit, short, precise):
     assert (amount_text(value, unit), amount_text(value, unit, PRECISE)) == (short, precise)
+
+
+def test_a_rough_length_is_rounded_more_as_it_grows():
+    texts = [time_text(length_ms, ROUGH) for length_ms in (2.14, 94, 96, 254, 990, 9_940, 10_400)]
+    assert texts == ["2.1 ms", "94 ms", "0.1 s", "0.3 s", "1 s", "9.9 s", "10 s"]
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.table import cells_of, period_table
 from splitbrain.experiments.results.store import runs
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.cells import on_users
 from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
@@ -57,7 +57,11 @@ def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
         outages = [longest_outage_of_run(run.impact) for run in design]
         outage_ms = sql_median(outage.length_ms if outage else 0 for outage in outages)
         assert rows[name]["values"]["no_answers_ms"] == pytest.approx(outage_ms)
-        assert rows[name]["texts"]["no_answers_ms"].lstrip("> ").startswith(time_text(outage_ms) if outage_ms else "0")
+        assert (
+            rows[name]["texts"]["no_answers_ms"]
+            .lstrip("> ")
+            .startswith(time_text(outage_ms, ROUGH) if outage_ms else "0")
+        )
 
     for cell in (cell for row in shown_periods(designs).all_rows for cell in row.cells):
         assert all(statement.text.replace("\xa0", " ") in screen for statement in cell.statements), screen
@@ -94,4 +98,4 @@ def assert_medians_of_period(cell, by_seed):
         assert cell.unanswered[0].failed == (ceil(sql_median(sum(time.failed) for time in times)),)
     if "new leader after" in text:
         lacks = [lack.outage for one in by_seed for lack in one.lacks if lack.outage.kind == "no_leader"]
-        assert f"new leader after {time_text(sql_median(outage.length_ms for outage in lacks))}" in text
+        assert f"new leader after {time_text(sql_median(outage.length_ms for outage in lacks), ROUGH)}" in text

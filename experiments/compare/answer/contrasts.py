@@ -21,7 +21,7 @@ from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.totals import Totals
 from splitbrain.experiments.results.store.harms import Outage, Slot
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.text.plurals import counted
 
 NONE = "none"
@@ -77,7 +77,7 @@ def _longest_outage(totals: Totals) -> _Outage:
     time = totals.longest
     if time is None:
         return _Outage()
-    length = words.spaced("at least" if time.lasts_to_end else "", time_text(time.whole_ms))
+    length = words.spaced("at least" if time.lasts_to_end else "", time_text(time.whole_ms, ROUGH))
     return _Outage(time.whole_ms, length, whom=words.whom(time.users, totals.users).as_receivers)
 
 
@@ -123,8 +123,8 @@ def failover_times(baseline: Sequence[Run], side: Sequence[Run]) -> Contrast | N
         return None
     baseline_ms, side_ms = (median(outage.length_ms for outage in outages) for outages in (before, after))
     in_side_runs = words.in_runs(len(after), len(side))
-    baseline_text = time_text(baseline_ms) + words.in_runs(len(before), len(baseline))
-    side_text = time_text(side_ms) + in_side_runs
+    baseline_text = time_text(baseline_ms, ROUGH) + words.in_runs(len(before), len(baseline))
+    side_text = time_text(side_ms, ROUGH) + in_side_runs
     clause = f"has a {cause_words.outage_text(replace(after[0], length_ms=side_ms))}{in_side_runs}, not {baseline_text}"
     return Contrast(clause, "time to a new leader", baseline_text, side_text, baseline_ms, side_ms)
 

@@ -35,7 +35,7 @@ from splitbrain.experiments.results.overview.user_rows import refused_share
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.lag import has_lag, lag_range
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 
 NONE_FOUND = "none found"  # the text of a count of 0 that is only a lower bound
 RESULT_TEXTS = {
@@ -148,7 +148,7 @@ def _format_of(name: str) -> _Format:
 
 
 def _length_text(number: float, *, is_bound: bool) -> str:
-    return bounded(time_text(number) if number else "0 s", is_bound=is_bound)
+    return bounded(time_text(number, ROUGH) if number else "0 s", is_bound=is_bound)
 
 
 def _count_text(number: float, *, is_bound: bool) -> str:

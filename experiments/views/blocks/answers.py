@@ -14,7 +14,7 @@ from splitbrain.experiments.results.overview.readings import P50, THROUGHPUT
 from splitbrain.experiments.results.periods.latencies import APART, LEAST_ANSWERS, are_apart
 from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import amount_text, share_text, time_text
+from splitbrain.experiments.text.amounts import ROUGH, amount_text, share_text, time_text
 from splitbrain.experiments.views.blocks.block import BLANK, ZERO, Column, Entry, Group, single_column
 from splitbrain.experiments.views.blocks.by_users import Design, clients_and_deliveries, column_of, split, users_of
 
@@ -177,7 +177,7 @@ def _longest(shares: Iterable[Share]) -> Share | None:
 
 
 def _time_entry(length_ms: float, *, lasts_to_end: bool) -> Entry:
-    return Entry(time_text(length_ms) + to_the_end(lasts_to_end), length_ms)
+    return Entry(time_text(length_ms, ROUGH) + to_the_end(lasts_to_end), length_ms)
 
 
 def mean_rate_groups(designs: Sequence[Design]) -> Iterator[Group]:

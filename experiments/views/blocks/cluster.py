@@ -18,7 +18,7 @@ from splitbrain.experiments.results.harms.cells.run_cell import identity
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.periods.causes import Lack
 from splitbrain.experiments.results.store.harms import Harm, Kind
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.blocks.block import (
     BLANK,
     PASSES,
@@ -193,7 +193,7 @@ def leader_groups(designs: Sequence[Design]) -> Iterator[Group]:
 
 def _leader_entry(lack: Lack, all_runs: int) -> Entry:
     outage, runs = lack
-    length = bounded(time_text(outage.length_ms), is_bound=outage.lasts_to_end)
+    length = bounded(time_text(outage.length_ms, ROUGH), is_bound=outage.lasts_to_end)
     text = f"new after {length}" if outage.is_failover else f"none for {length}"
     return Entry(text, outage.length_ms).in_runs(runs, all_runs)
 
@@ -213,4 +213,4 @@ def _of_worst_run(cell: BlockCell, design: Design) -> Iterator[str]:
     if counts and max(counts) >= WORST_FAILURES_FACTOR * median(counts) + FEW:
         yield f"{max(counts):,} failed"
     if gap := design.cell.worst_gap:
-        yield f"{bounded(time_text(gap.length_ms), is_bound=gap.lasts_to_end)} without answers"
+        yield f"{bounded(time_text(gap.length_ms, ROUGH), is_bound=gap.lasts_to_end)} without answers"

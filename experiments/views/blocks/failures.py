@@ -17,7 +17,7 @@ from splitbrain.experiments.results.periods.measures import Counted
 from splitbrain.experiments.results.periods.run import LEAST_STATED_NS
 from splitbrain.experiments.results.periods.unanswered import ALIKE_NS
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.blocks.block import ZERO, Entry, Group, count_entry
 from splitbrain.experiments.views.blocks.by_users import Design, clients_and_deliveries, column_of, split, users_of
 
@@ -96,7 +96,7 @@ def _short_outage_entry(design: Design, users: Collection[UserGroup]) -> Entry:
     if not lengths_ms:
         return ZERO
     least_ms, length_ms = LEAST_STATED_NS / 1e6, median(lengths_ms)
-    text = spaced("<", time_text(least_ms), "each" if length_ms >= least_ms else "")
+    text = spaced("<", time_text(least_ms, ROUGH), "each" if length_ms >= least_ms else "")
     return Entry(text, length_ms).in_runs(len(lengths_ms), len(design.runs))
 
 
@@ -106,9 +106,9 @@ def _outage_entry(design: Design, users: Collection[UserGroup]) -> Entry:
     if not gaps:
         return _short_outage_entry(design, users)
     length_ms = median(gap.length_ms for gap in gaps)
-    length = time_text(length_ms)
-    since_begin = time_text(median(gap.since_begin_ms for gap in gaps))
-    longest = time_text(median(gap.longest_ms for gap in gaps))
+    length = time_text(length_ms, ROUGH)
+    since_begin = time_text(median(gap.since_begin_ms for gap in gaps), ROUGH)
+    longest = time_text(median(gap.longest_ms for gap in gaps), ROUGH)
     lasts_to_end = is_in_most(gap.lasts_to_end for gap in gaps)
     text = bounded(length, is_bound=lasts_to_end)
     if since_begin != length:

@@ -11,7 +11,7 @@ from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.store.summary import SCHEDULE, CommandRecord
-from splitbrain.experiments.text.amounts import time_range_text
+from splitbrain.experiments.text.amounts import ROUGH, time_range_text
 
 OUTCOMES = ("done", "undone")  # the aspects of these statements; `undone` means not done in time
 
@@ -62,7 +62,7 @@ def _ending(command: CommandRecord) -> _Ending:
 def _outcome_text(ending: _Ending, commands: Sequence[CommandRecord]) -> str:
     if ending.outcome == "done":
         times_ms = [command.took_ms for command in commands]
-        text = f"done after {time_range_text(min(times_ms), max(times_ms))}"
+        text = f"done after {time_range_text(min(times_ms), max(times_ms), ROUGH)}"
     elif ending.reason:
         text = f"{ending.outcome}: {ending.reason}"
     else:

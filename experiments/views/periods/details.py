@@ -16,7 +16,7 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.commands import statements_on_commands
 
 NOT_READY = "at the start, not ready when warm_up ended"
@@ -82,7 +82,7 @@ def _is_first(period: RunPeriod) -> bool:
 def worst_run(cell: Cell) -> Iterator[Statement]:
     """`9 s without answers in the worst run`, `900 failed in the worst run`."""
     if gap := cell.worst_gap:
-        text = f"{time_text(gap.length_ms)} without answers in the worst run"
+        text = f"{time_text(gap.length_ms, ROUGH)} without answers in the worst run"
         yield Statement(text + to_the_end(gap.lasts_to_end), "cause", has_column=True)
     if failed := cell.worst_failed:
         yield Statement(f"{failed:,} failed in the worst run", "cause", has_column=True)

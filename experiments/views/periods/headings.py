@@ -15,7 +15,7 @@ from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Step, later_loads
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.periods.table import PeriodTable, Row
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.tables.table import CALM
 
 MOST_SPANS = 4  # of more, a heading lists only the first two and the last
@@ -73,7 +73,7 @@ def _brief_length(injections: Mapping[int, Sequence[FaultSpan]]) -> str:
     """`for 0.1 s`, if a fault has a length, but is too short for a period of its own; else empty."""
     lengths_ns = [length_ns([fault.span]) for faults in injections.values() for fault in faults]
     if lengths_ns and min(lengths_ns) > 0 and max(lengths_ns) < TOGETHER_NS:
-        return f"for {time_text(median(lengths_ns) / 1e6)}"
+        return f"for {time_text(median(lengths_ns) / 1e6, ROUGH)}"
     return ""
 
 
@@ -99,7 +99,7 @@ def time_of(periods: Sequence[RunPeriod]) -> str:
     """When a period was in some runs: `5-7, 13-15 s`. If they differ, `about 5-7 s`, or without any times."""
     median_ns = median(period.length_ns for period in periods)
     if not _are_within(periods, max(TOGETHER_NS, median_ns / 2)):
-        return f"about {time_text(median_ns / 1e6)} at varying times"
+        return f"about {time_text(median_ns / 1e6, ROUGH)} at varying times"
     spans = [_median_span(in_runs) for in_runs in zip(*(period.spans for period in periods), strict=True)]
     texts = [f"{seconds_text(span.begin_ns)}-{seconds_text(span.end_ns)}" for span in spans]
     text = f"{', '.join(texts)} s"

@@ -24,7 +24,7 @@ from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.periods.unanswered import Unanswered
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import amount_text, number_text, share_text, time_range_text, time_text
+from splitbrain.experiments.text.amounts import ROUGH, amount_text, number_text, share_text, time_range_text, time_text
 
 MOST_REGIONS = 4  # that a phrase lists with their values
 MOST_REPETITIONS = 4  # whose counts a phrase lists
@@ -75,15 +75,16 @@ class Phrases:
             text = spaced("no", named.requests or "deliveries", named.where)
         else:
             text = spaced("no answers", named.as_receivers)
-        length = time_range_text(*time.lengths)
+        length = time_range_text(*time.lengths, ROUGH)
         if time.since_begin:
-            text += f" for {length} more, {time_range_text(*time.since_begin)} {'so far' if time.goes_on else 'in all'}"
+            whole = time_range_text(*time.since_begin, ROUGH)
+            text += f" for {length} more, {whole} {'so far' if time.goes_on else 'in all'}"
         elif self._cell.is_filled_by(time):
-            text += f" for all {time_text(self._cell.length_ms)}"
+            text += f" for all {time_text(self._cell.length_ms, ROUGH)}"
         else:
             text += f" for {length} in all" if time.longest_ms else f" for {length}"
         if time.longest_ms:
-            text += f", longest {time_text(time.longest_ms)}"
+            text += f", longest {time_text(time.longest_ms, ROUGH)}"
         text += to_the_end(time.lasts_to_end)
         failed = sum(time.failed)
         counts = [f"{_counts_text(time.failed)} failed"] if failed else []
@@ -171,7 +172,7 @@ class Phrases:
             remarks.append(self._by_region(share))
         if remarks:
             text += f" ({'; '.join(remarks)})"
-        if time_text(share.length_ms) != time_text(share.period_ms):
+        if time_text(share.length_ms, ROUGH) != time_text(share.period_ms, ROUGH):
             text = f"{_length_of(share)}, {text}"
         return text + to_the_end(share.lasts_to_end)
 
@@ -223,13 +224,13 @@ class Phrases:
             AT_LEAST if has_lag else "",
             f"{number_text(rate.ops_s)} answers/s",
             f"to {rate.workload}" if len(users) < len(self._everyone) else "",
-            f"for {time_text(rate.length_ms)}" if rate.length_ms else "",
+            f"for {time_text(rate.length_ms, ROUGH)}" if rate.length_ms else "",
         )
         return text + to_the_end(rate.lasts_to_end)
 
 
 def _length_of(share: Share) -> str:
-    return spaced("for", time_text(share.length_ms), "in all" if share.repeats else "")
+    return spaced("for", time_text(share.length_ms, ROUGH), "in all" if share.repeats else "")
 
 
 def _noun(share: Share, requests: str) -> str:

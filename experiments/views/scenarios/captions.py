@@ -14,7 +14,7 @@ from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import users_in
 from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import amount_text, share_text, time_text
+from splitbrain.experiments.text.amounts import ROUGH, amount_text, share_text, time_text
 from splitbrain.experiments.views.periods.details import TIMED_OUT
 from splitbrain.experiments.views.tables.table import Caption, InShort
 
@@ -67,7 +67,7 @@ def _main_captions(cell: Cell, everyone: Collection[UserGroup]) -> Iterator[Capt
         time = max(cell.unanswered, key=lambda time: (time.runs, time.lengths.high_ms))
         who = "some users" if time.other_users else short_whom(time.users, everyone)
         length_ms = time.lengths.high_ms
-        text = spaced(who, "down", time_text(length_ms))
+        text = spaced(who, "down", time_text(length_ms, ROUGH))
         caption = Caption(text, "down", time.users, (length_ms,), time.runs, time.lasts_to_end)
         yield _after_heal(caption) if time.is_after_heal else caption
     for shares in (cell.unusual("failed"), cell.unusual("refused")):
@@ -76,7 +76,7 @@ def _main_captions(cell: Cell, everyone: Collection[UserGroup]) -> Iterator[Capt
             yield _of_share(largest, everyone)
     for rate in cell.rates:
         users = frozenset(group for group in everyone if group.workload == rate.workload)
-        length = f"for {time_text(rate.length_ms)}" if rate.length_ms else ""
+        length = f"for {time_text(rate.length_ms, ROUGH)}" if rate.length_ms else ""
         text = spaced(short_whom(users, everyone), amount_text(rate.ops_s, "ops/s"), length)
         yield Caption(text, "throughput", users, (rate.ops_s, rate.length_ms or 0), rate.runs, rate.lasts_to_end)
 
@@ -118,5 +118,5 @@ def _of_share(share: Share, everyone: Collection[UserGroup]) -> Caption:
         text = spaced(short_whom(share.users, readers, noun=""), percent, "stale")
     else:
         verb = "fail" if share.kind == "failed" else "refused"
-        text = spaced(short_whom(share.users, everyone), percent, verb, time_text(share.length_ms))
+        text = spaced(short_whom(share.users, everyone), percent, verb, time_text(share.length_ms, ROUGH))
     return Caption(text, share.kind, share.users, values, share.runs, share.lasts_to_end)

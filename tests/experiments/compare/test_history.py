@@ -38,7 +38,7 @@ def test_each_listed_name_opens_its_group_and_its_changes_are_the_edits(tmp_path
     for group, (paths, edits) in zip(groups(tmp_path), reversed(expected), strict=True):
         assert {one.path for one in find_runs(tmp_path, group["name"])} == paths
         assert {(change["name"], change["before"], change["after"]) for change in group["changes"]} == edits
-    with pytest.raises(StoreError, match=r"holds \d disk group"):
+    with pytest.raises(StoreError, match=r"holds \d groups? of disk"):
         find_runs(tmp_path, "disk~8")
 
 

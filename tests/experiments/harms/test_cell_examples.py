@@ -4,7 +4,6 @@ import pytest
 from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
-from splitbrain.experiments.text.amounts import time_text
 
 
 @pytest.mark.parametrize(("rate", "usual", "is_less"), [(89, 100, True), (90, 100, False), (None, None, False)])
@@ -24,8 +23,3 @@ def test_throughput_is_stated_below_nine_tenths_of_the_usual(rate, usual, is_les
 )
 def test_the_time_of_a_harm_in_words(fields, is_usual, text):
     assert f" {text} (120" in harm_text(harm(**fields), EVERYONE, is_usual=is_usual)
-
-
-def test_a_length_is_rounded_more_as_it_grows():
-    lengths_ms = 0.2, 94, 96, 9_940, 10_400
-    assert list(map(time_text, lengths_ms)) == ["1 ms", "94 ms", "0.1 s", "9.9 s", "10 s"]

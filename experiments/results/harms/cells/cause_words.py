@@ -8,7 +8,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, to_the_end
 from splitbrain.experiments.results.store.harms import Cause, Exit, FirstStartLoss, Outage, Reply
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.text.printable import one_line
 
 MOST_REQUESTS = 2 / 3  # a cause is stated only if it held for this share of the requests
@@ -110,7 +110,7 @@ def first_start_note(losses: Sequence[FirstStartLoss]) -> str:
 def outage_text(outage: Outage) -> str:
     """`no leader for 15 s`, `too few replicas for some keys for 2 s`. A failover is `new leader after 1.2 s`."""
     of_service = f" of {outage.service}" if outage.service else ""
-    length = time_text(outage.length_ms)
+    length = time_text(outage.length_ms, ROUGH)
     if outage.is_failover:
         return f"new leader{of_service} after {length}"
     text = f"no leader{of_service}" if lacks_leader(outage) else cause_text(outage.cause)

@@ -10,7 +10,7 @@ from splitbrain.experiments.results.harms.cells.words import FEW, Whom, readers_
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import number_text, share_text, time_text
+from splitbrain.experiments.text.amounts import ROUGH, number_text, share_text, time_text
 from splitbrain.experiments.text.plurals import counted
 
 
@@ -117,7 +117,7 @@ def _time_text(harm: Harm, *, is_usual: bool) -> str:
             return "to the end"
         if harm.is_throughout and not harm.lasts_to_end:
             return "throughout"
-    length = time_text(harm.length_ms or 0)
+    length = time_text(harm.length_ms or 0, ROUGH)
     text = f"in {harm.bursts:,} bursts, {length} in all" if harm.bursts > 1 else f"for {length}"
     return text + to_the_end(harm.lasts_to_end)
 

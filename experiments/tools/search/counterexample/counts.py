@@ -15,7 +15,7 @@ from splitbrain.experiments.results.periods.run import CountedRun
 from splitbrain.experiments.results.periods.usual import UsualWait
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.final_state import CAME_BACK, came_back
 
 ABOUT = 0.05  # two values differ only by more than this share of the higher
@@ -159,7 +159,7 @@ def are_alike(counts: Counts, other: Counts) -> bool:
 
 def value_text(column: Column, value: float) -> str:
     if column.unit == "time":
-        return time_text(value) if value else "0"
+        return time_text(value, ROUGH) if value else "0"
     if column.unit == "wait":
         return time_text(value) if value else "-"
     return f"{value:,.0f}"

@@ -16,7 +16,7 @@ from splitbrain.experiments.results.overview.readings import DOWNTIME, OUTAGE, m
 from splitbrain.experiments.results.overview.results import named_metrics
 from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.results.store.summary import Effects, Summary
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.tools.search.counterexample.counts import ANSWERS, FAILED, Counts, differ, value_text
 
 REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report, smallest factor to report)
@@ -149,7 +149,7 @@ def _no_answers(run: Run) -> tuple[float, str]:
     """The longest time without answers that a run's cells state, in ms and in words."""
     if (outage := longest_outage_of_run(run.impact)) is None:
         return 0, "0 s"
-    return outage.length_ms, bounded(time_text(outage.length_ms), is_bound=outage.lasts_to_end)
+    return outage.length_ms, bounded(time_text(outage.length_ms, ROUGH), is_bound=outage.lasts_to_end)
 
 
 def _metrics(run: Run, without: Run) -> Iterator[Difference]:
