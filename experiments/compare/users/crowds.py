@@ -3,6 +3,8 @@
 A *group* is the users of one region, workload and function. Two groups fare alike if they changed in the same way, and
 their values are near on every side. Distances are in *levels* (`measures.py`): a p50 of 150 ms is one level from
 100 ms. So regions with 100, 140 and 160 ms get two rows: one for the first two, and one for the third.
+
+A row describes the requests of its groups together, but its downtime is that of the worst group.
 """
 
 from collections.abc import Callable, Sequence

@@ -86,7 +86,10 @@ def spans_by_step_row(facts: Facts) -> dict[int, list[Span]]:
 
 
 def _changes_of_faults(facts: Facts) -> Iterator[_Change]:
-    """In real time an injection or a heal takes a while, and counts from its beginning."""
+    """In real time an injection or a heal takes a while, and counts from its beginning.
+
+    A heal in the last TOGETHER_NS of the run begins no interval, and neither does a new load.
+    """
     if not facts.faults:
         return
     for batch in facts.turns.batches:

@@ -77,6 +77,8 @@ def shown_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desig
 def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:
     """The table in the order of the values of `--sort`. It shows what it is sorted by, and every loss.
 
+    Two sides end in a sentence instead of this table, so only their JSON is sorted.
+
     Raises: BadRequest if a key is empty or unknown.
     """
     orders = Orders(table, drawn_table(table))

@@ -22,7 +22,7 @@ WHOLE_RUN = "whole run"
 
 
 def period_rows(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run], *, with_measures: bool) -> list[HarmRow]:
-    """The rows of `shown_periods`."""
+    """The rows of `shown_periods`. One in which no cell says anything is left out."""
     table = period_table(designs, calm)
     rows = []
     for row, cells in zip(table.rows, cells_by_row(table, with_measures=with_measures), strict=True):
