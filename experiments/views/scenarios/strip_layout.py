@@ -15,7 +15,7 @@ from rich.text import Text
 
 from splitbrain.experiments.results.harms.cells import cause_words
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.text.amounts import time_text
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.scenarios.alike_places import NOT_DRAWN, joined_places, without_harmless_places
 from splitbrain.experiments.views.scenarios.row_strips import RowStrips, row_strips
@@ -115,7 +115,7 @@ def _failure_rows(rows: Sequence[HarmRow], strips: RowStrips, notes: Footnotes) 
     last_scale = None
     last_titles = None
     for row, strips_of_row, length_ns in zip(rows, strips.marks, strips.lengths_ns, strict=True):
-        scale = time_text(length_ns / 1e6) if any(strips_of_row) else last_scale
+        scale = time_text(length_ns / 1e6, ROUGH) if any(strips_of_row) else last_scale
         if scale and scale != last_scale:
             axis = _Entry(caption="0" + scale.rjust(STEPS, "-"), style="dim")
             yield [_Entry(caption="since the fault", style="dim")] + [axis] * len(strips_of_row)
