@@ -48,11 +48,9 @@ def time_range_text(low_ms: float, high_ms: float, digits: int = SHORT) -> str:
 def share_text(share: float, digits: int = SHORT) -> str:
     """A share in percent: `37%`, `99.7%`, `0.02%`. Only an exact value is shown as 0% or 100%."""
     percent = share * 100
-    decimals = digits - 2
-    to_nearest_end = min(abs(percent), abs(100 - percent))
-    if to_nearest_end > 1e-9:
-        decimals = max(decimals, -floor(log10(to_nearest_end)))
-    return f"{_with_decimals(percent, decimals)}%"
+    to_nearest_end = round(min(abs(percent), abs(100 - percent)), 9)  # 100 - 99.9 is a little less than 0.1
+    decimals = max(digits - 2, -floor(log10(to_nearest_end))) if to_nearest_end else 0
+    return f"{percent:.{max(decimals, 0)}f}%"
 
 
 def number_text(value: float, digits: int = SHORT) -> str:

@@ -71,8 +71,8 @@ def refusing(size):
 @pytest.mark.parametrize(
     ("name", "make", "number", "shown"),
     [
-        ("availability", lambda size: harmed(metrics={"availability": size / 10}), 0.5, "50% (worst 10%)"),
-        ("refused_share", refusing, 0.05, "5% (worst 9%)"),
+        ("availability", lambda size: harmed(metrics={"availability": size / 10}), 0.5, "50.0% (worst 10.0%)"),
+        ("refused_share", refusing, 0.05, "5.0% (worst 9.0%)"),
         ("no_answers_ms", lambda size: harmed(outage(size, who=users("eu"))), 5_000, "5 s (in eu; worst 9 s)"),
         ("latency_p50_ms", lambda size: harmed(metrics={"latency_p50_ms": size}), 5, "5 ms (worst 9 ms)"),
         ("latency_p99_ms", lambda size: harmed(metrics={"latency_p99_ms": size}), 5, "5 ms (worst 9 ms)"),
@@ -159,7 +159,7 @@ def test_the_throughput_of_an_open_loop_has_no_worst_seed():
 
 
 def test_a_harm_of_one_seed_gets_its_column():
-    assert text("refused_share", list(map(refusing, (0, 9, 0)))) == "0% (worst 9%)"
+    assert text("refused_share", list(map(refusing, (0, 9, 0)))) == "0% (worst 9.0%)"
 
 
 @pytest.mark.parametrize(
@@ -240,9 +240,9 @@ def test_the_table_is_plain_and_begins_with_failed_checks_and_losses():
     assert list(whole_table(design).items()) == [
         ("check set", ["fails, as expected in 2/5 runs"]),
         ("writes lost", ["9 in 2/5 runs"]),
-        ("available", ["50%"]),
+        ("available", ["50.0%"]),
         ("worst seed writes lost", ["9"]),
-        ("worst seed available", ["10%"]),
+        ("worst seed available", ["10.0%"]),
     ]
 
 
@@ -254,7 +254,7 @@ def test_under_scenarios_it_has_the_calm_run_the_lowest_availability_and_any_los
     }
     assert whole_table(design) == {
         "writes lost": ["7"],
-        "lowest availability": ["50%"],
+        "lowest availability": ["50.0%"],
         "without a fault p50": ["2 ms"],
         "without a fault p99": ["6 ms"],
     }

@@ -141,7 +141,7 @@ def test_a_note_names_the_unusual_settings_that_a_title_lacks():
     assert notes == ["unless a row says otherwise: nodes=3", "big has nodes=5", "nodes=50 has nodes=5"]
 
 
-@pytest.mark.parametrize(("share", "text"), [(0.02, "2%"), (0.5, "50%"), (0.98, "98%"), (1, "100%"), (0, "0%")])
+@pytest.mark.parametrize(("share", "text"), [(0.02, "2.0%"), (0.5, "50.0%"), (0.98, "98.0%"), (1, "100%"), (0, "0%")])
 def test_an_availability_has_a_decimal_between_the_ends(share, text):
     assert metric_text("availability", share) == text
 

@@ -38,7 +38,7 @@ def test_the_time_served_is_the_median_of_the_seeds_that_have_one_even_of_0():
     of_four = case({}, {}, {}, {})
     shares = dict(zip((summary.run for _, summary in of_four.runs), (0.9, None, 0, 0.5), strict=True))
     value = time_served_value(shares, of_four)
-    assert (value.number, value.text, value.in_runs) == (0.5, "50%", "in 3/4 runs")
+    assert (value.number, value.text, value.in_runs) == (0.5, "50.0%", "in 3/4 runs")
 
 
 def table_with(metric):
