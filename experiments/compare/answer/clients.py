@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, by_point
 from splitbrain.experiments.compare.sides.parameters import Difference
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.define.plan.layout import users_by_region
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.amounts import share_text
+from splitbrain.experiments.text.lists import listed
 
 LEAST_SHIFT = 0.02  # layouts differ if some share does by this much; less may come from rounding numbers of clients
 

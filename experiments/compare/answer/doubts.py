@@ -17,8 +17,9 @@ from splitbrain.experiments.compare.metrics.estimate import FEWEST
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import MEDIAN, TAIL, THROUGHPUT
 from splitbrain.experiments.compare.users.user_changes import Undecided
-from splitbrain.experiments.compare.words import judgement, listed
+from splitbrain.experiments.compare.words import judgement
 from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.text.plurals import counted
 
 DUE_TO_LAG = "the machine's lag can explain a change; repeat the runs on an idle machine"

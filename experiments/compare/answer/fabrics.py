@@ -11,10 +11,11 @@ from splitbrain.experiments.compare.answer.quotes import totals_of_side
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 from splitbrain.experiments.compare.metrics.one_sided import differ_in_design
 from splitbrain.experiments.compare.sides.pairing import match
-from splitbrain.experiments.compare.words import has_lag_bound, listed
+from splitbrain.experiments.compare.words import has_lag_bound
 from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.measure.metrics import own_among
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
+from splitbrain.experiments.text.lists import listed
 
 NUMBERS = (ANSWERED, THROUGHPUT, "latency_p50_ms", "latency_p99_ms", STALE, LOST)
 SAME_HARM = 0.1  # two harms, such as outages or shares of failed requests, agree within this part of the smaller one

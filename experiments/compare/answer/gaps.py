@@ -12,7 +12,6 @@ from splitbrain.experiments.compare.metrics.anomalies import anomalies_in, anoma
 from splitbrain.experiments.compare.sides.pairing import BASELINE, ComparableSide, Matched, Side, unmatched
 from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE
@@ -20,6 +19,7 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import has_large_lag
 from splitbrain.experiments.results.store.summary import SCHEDULE
+from splitbrain.experiments.text.lists import listed
 
 ONLY_ON_TROUBLE = frozenset((CLIENTS, PRIVATE_STATE, SCHEDULE))  # checks that a run has only if it had a problem
 

@@ -10,7 +10,7 @@ from splitbrain.experiments.compare.answer.main_findings import worth_a_clause
 from splitbrain.experiments.compare.answer.more_seeds import Options, advised_seeds, command_for_more_seeds
 from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdicts_of
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
-from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.text.lists import listed
 
 FAIL_ON = ("worse", "change", "undecided")
 

@@ -27,9 +27,9 @@ from splitbrain.experiments.compare.answer.spared import clauses_on_spared_steps
 from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.user_changes import Certainty
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
+from splitbrain.experiments.text.lists import listed
 
 Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]
 

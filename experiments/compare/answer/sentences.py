@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from splitbrain.experiments.compare.answer.clauses import clause
 from splitbrain.experiments.compare.answer.main_findings import MOST_CLAUSES, halves
 from splitbrain.experiments.compare.answer.outcome import SideVerdict
-from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.text.lists import listed
 
 MOST_DETAILED = 2  # with more sides than this besides the baseline, each gets only one clause each way
 MOST_SIDES = 4  # with more differing sides than this, those with the same outcome share a sentence

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.summary import StepRecord
+from splitbrain.experiments.text.lists import listed
 
 
 def spared_steps(runs: Sequence[StoredRun], others: Sequence[StoredRun]) -> list[StepRecord]:

@@ -1,12 +1,12 @@
 """The rows of one metric in one phase. Functions and regions share a row if they are alike on every side."""
 
-from collections.abc import Callable, Sequence
-from itertools import chain
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.by_phase.user_cells import Changes, Groups, PhaseCell, PhaseCells, Spreads
 from splitbrain.experiments.compare.by_phase.users import PhaseUsers, users_text
-from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.results.alike import merged_rows
+from splitbrain.experiments.text.lists import listed
 
 
 class PhaseRow(NamedTuple):
@@ -26,8 +26,8 @@ def user_rows(metric: str, spreads: Spreads, letters: Sequence[str], changes: Ch
 
     # Merge the functions of each region, and then the regions that have the same functions.
     rows: list[Groups] = [(group,) for group in everyone]
-    rows = _merged(rows, cells, key=_regions)
-    rows = _merged(rows, cells, key=lambda row: _named_functions(row, everyone))
+    rows = merged_rows(rows, key=_regions, are_alike=cells.are_alike)
+    rows = merged_rows(rows, key=lambda row: _named_functions(row, everyone), are_alike=cells.are_alike)
 
     rows_by_functions: dict[tuple[str, ...], list[Groups]] = {}
     for row in rows:
@@ -43,19 +43,6 @@ def user_rows(metric: str, spreads: Spreads, letters: Sequence[str], changes: Ch
             regions = "other regions"
         titled.append(PhaseRow(users_text(regions, functions), cells.of(largest)))
     return tuple(titled)
-
-
-def _merged(rows: Sequence[Groups], cells: PhaseCells, *, key: Callable[[Groups], object]) -> list[Groups]:
-    """Join rows that have the same key, as long as every two of them are alike."""
-    clusters: list[list[Groups]] = []
-    for row in rows:
-        for cluster in clusters:
-            if key(cluster[0]) == key(row) and all(cells.are_alike(row, other) for other in cluster):
-                cluster.append(row)
-                break
-        else:
-            clusters.append([row])
-    return [tuple(chain.from_iterable(cluster)) for cluster in clusters]
 
 
 def _regions(row: Groups) -> list[str | None]:

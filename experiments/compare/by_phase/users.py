@@ -15,9 +15,9 @@ Besides, a region is always judged by its longest outage over the whole run, bec
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final, NamedTuple
 
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.phases import STEADY, phase_of
+from splitbrain.experiments.text.lists import listed
 
 LATENCIES = ("latency_p50_ms", "latency_p99_ms")
 OUTAGE = "longest_outage_ms"

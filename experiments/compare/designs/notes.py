@@ -6,9 +6,9 @@ from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.columns import losses_of, passed_checks
 from splitbrain.experiments.compare.designs.rows import DesignRow, has_scenarios
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses, has_all_writes, hides_losses
 from splitbrain.experiments.results.overview.readings import LOST
+from splitbrain.experiments.text.lists import listed
 
 MOST_FAILURES = 4  # a note names at most this many failures
 OTHER_SEEDS = "the rows have different seeds, so a small difference may be chance"

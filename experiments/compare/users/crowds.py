@@ -8,14 +8,14 @@ A row describes the requests of its groups together, but its downtime is that of
 """
 
 from collections.abc import Callable, Sequence
-from itertools import chain
 from math import inf
 
 from splitbrain.experiments.compare.users.cell_values import Crowd, UserGroup
 from splitbrain.experiments.compare.users.measures import BY_FUNCTION, Measure
 from splitbrain.experiments.compare.users.user_changes import UserRow
-from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.results.alike import merged_rows
 from splitbrain.experiments.results.harms.cells.user_names import requests_text
+from splitbrain.experiments.text.lists import listed
 
 MOST_ROWS = 6  # of a section, unless their changes or values are too far apart
 # The regions of a row are less than so many levels apart. The next value is tried while there are too many rows.
@@ -34,36 +34,17 @@ def alike_crowds(groups: Sequence[UserGroup], measure: Measure, row_of: Callable
         row_of: gives a crowd's values and changes on all sides.
     """
 
-    def distance(first: Crowd, second: Crowd) -> float:
-        return _distance(measure, row_of(first), row_of(second))
+    def closer_than(tolerance: float) -> Callable[[Crowd, Crowd], bool]:
+        return lambda first, second: _distance(measure, row_of(first), row_of(second)) < tolerance
 
     single_groups: list[Crowd] = [(users,) for users in groups]
     for region_tolerance in REGION_TOLERANCES:
         function_tolerance = FUNCTION_TOLERANCE if measure in BY_FUNCTION else FUNCTION_FACTOR * region_tolerance
-        in_regions = _joined(single_groups, key=_origin, distance=distance, tolerance=function_tolerance)
-        crowds = _joined(in_regions, key=_activities, distance=distance, tolerance=region_tolerance)
+        in_regions = merged_rows(single_groups, key=_origin, are_alike=closer_than(function_tolerance))
+        crowds = merged_rows(in_regions, key=_activities, are_alike=closer_than(region_tolerance))
         if len(crowds) <= MOST_ROWS:
             break
     return crowds
-
-
-def _joined(
-    crowds: Sequence[Crowd],
-    *,
-    key: Callable[[Crowd], object],
-    distance: Callable[[Crowd, Crowd], float],
-    tolerance: float,
-) -> list[Crowd]:
-    """Each crowd joins the first cluster that has its key, and all of whose members are near it."""
-    clusters: list[list[Crowd]] = []
-    for crowd in crowds:
-        for cluster in clusters:
-            if key(cluster[0]) == key(crowd) and all(distance(member, crowd) < tolerance for member in cluster):
-                cluster.append(crowd)
-                break
-        else:
-            clusters.append([crowd])
-    return [tuple(chain.from_iterable(cluster)) for cluster in clusters]
 
 
 def _origin(crowd: Crowd) -> tuple[str | None, str | None, bool]:

@@ -9,11 +9,12 @@ from splitbrain.experiments.measure.metrics import METRICS, SERVICE, Recovery
 from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.measure.recording.fault_hits import Hit
 from splitbrain.experiments.results.store.summary import Effects
+from splitbrain.experiments.text.lists import joined
 from splitbrain.experiments.text.plurals import counted
 
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
 """Metrics in which a shortage of clients looks like an unresponsive cluster."""
-NAMED = 4  # the most metric names in one line
+NAMED = 3  # the metrics that a line names, of too many
 HIDDEN_LOSSES = "no loss was found, but a register can hide one; the workload `set` with `final` can't"
 RECOVERY_NOTE = "recovery counts the wait for a silent server"
 
@@ -89,15 +90,7 @@ def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) ->
         is_shown = labelled or [label for label, _ in labels] == [SERVICE]
         if name == metric or (is_shown and no_value.get(metric) != reason):
             by_reason.setdefault(reason, []).append(name)
-    return [f"no value for {_first_of(names)}: {reason}" for reason, names in by_reason.items()]
-
-
-def _first_of(names: Sequence[str]) -> str:
-    """A few names in full, or else the first ones and a count: `a, b, c and 2 more`."""
-    if len(names) <= NAMED:
-        return ", ".join(names)
-    shown = names[: NAMED - 1]
-    return f"{', '.join(shown)} and {len(names) - len(shown)} more"
+    return [f"no value for {joined(names, most=NAMED)}: {reason}" for reason, names in by_reason.items()]
 
 
 def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery], hits: Sequence[Hit]) -> str:

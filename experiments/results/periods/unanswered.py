@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 from typing import NamedTuple
 
+from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.run import Piece, RunPeriod, users_in
@@ -150,16 +151,12 @@ def _since_begin_ns(pieces: Iterable[Piece]) -> int:
 
 def _alike(lengths_ns: Mapping[UserGroup, tuple[float, ...]]) -> list[list[UserGroup]]:
     """Sorts groups into classes whose lengths are all close, the longest first. Deliveries stay apart from clients."""
-    classes: list[list[UserGroup]] = []
-    for group in sorted(lengths_ns, key=lambda group: lengths_ns[group], reverse=True):
-        for members in classes:
-            is_same_kind = (members[0].function == DELIVERY) == (group.function == DELIVERY)
-            if is_same_kind and all(map(_is_close, lengths_ns[members[0]], lengths_ns[group])):
-                members.append(group)
-                break
-        else:
-            classes.append([group])
-    return classes
+
+    def belongs(group: UserGroup, members: Sequence[UserGroup]) -> bool:
+        is_same_kind = (members[0].function == DELIVERY) == (group.function == DELIVERY)
+        return is_same_kind and all(map(_is_close, lengths_ns[members[0]], lengths_ns[group]))
+
+    return clustered(sorted(lengths_ns, key=lambda group: lengths_ns[group], reverse=True), belongs)
 
 
 def _is_close(first_ns: float, second_ns: float) -> bool:

@@ -21,6 +21,7 @@ from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.text.amounts import share_text
+from splitbrain.experiments.text.lists import joined
 from splitbrain.experiments.text.plurals import counted
 
 Runs: TypeAlias = Iterable[tuple[Plan, Summary | None]]
@@ -28,7 +29,7 @@ _Facts: TypeAlias = dict[str, str]  # topic -> its text; empty if there is nothi
 
 MOST_LINES = 12  # for variants
 LINES_WITH_LEADERS = 6  # with more lines, the first leaders of all variants are counted together
-MOST_LISTED = 9  # regions or services
+MOST_LISTED = 8  # of too many regions or services
 MOST_REPEATED = 4  # a longer list is given as its difference from the first variant's
 MOST_LOADS = 2  # of variants, in the short form
 NAMES_WIDTH = 36
@@ -222,9 +223,7 @@ def _in_regions(amounts: Mapping[str, object]) -> str:
 
 
 def _first_few(texts: Sequence[str]) -> str:
-    if len(texts) > MOST_LISTED:
-        return f"{', '.join(texts[: MOST_LISTED - 1])} and {len(texts) - MOST_LISTED + 1} more"
-    return ", ".join(texts)
+    return joined(texts, most=MOST_LISTED)
 
 
 def _workloads(plan: Plan) -> dict[str, Workload]:

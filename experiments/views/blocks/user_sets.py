@@ -3,6 +3,7 @@
 from collections.abc import Callable, Collection, Iterable
 from typing import TypeAlias
 
+from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.words import is_patchwork, short_whom, simple_parts, whom
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -66,14 +67,8 @@ def _user_sets(everyone: Iterable[UserGroup], are_alike: Callable[[UserGroup, Us
 
     The groups are sorted so that the columns for one kind of request stand side by side.
     """
-    user_sets: list[list[UserGroup]] = []
-    for group in sorted(everyone, key=lambda group: (group.workload, group.function, group.region)):
-        for user_set in user_sets:
-            if all(are_alike(group, member) for member in user_set):
-                user_set.append(group)
-                break
-        else:
-            user_sets.append([group])
+    in_order = sorted(everyone, key=lambda group: (group.workload, group.function, group.region))
+    user_sets = clustered(in_order, lambda group, members: all(are_alike(group, member) for member in members))
     return [frozenset(user_set) for user_set in user_sets]
 
 

@@ -13,8 +13,8 @@ from splitbrain.experiments.compare.designs.fewer_answers import tiers_by_answer
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
 from splitbrain.experiments.compare.designs.values import DesignColumn
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
-from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, THROUGHPUT
+from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys, sorted_indexes
 from splitbrain.experiments.views.blocks.block import Block
 from splitbrain.experiments.views.designs.criteria import Criterion, criteria_of, find_criterion

@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.sides.setups import CODE
 from splitbrain.experiments.compare.users.measures import LATENCIES
 from splitbrain.experiments.compare.users.user_changes import Section
 from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.text.lists import listed
 
 MOST_SETTINGS = 2  # if more differ, only the first word of their paths is named: `cluster` for `cluster.fsync`
 LONGEST_VALUES = 40  # characters of all sides' values of a setting; if they are longer, only its path is named
@@ -30,7 +31,7 @@ def _differences(comparison: Comparison) -> str:
     differences = list(filter(_is_worth_naming, comparison.differs))
     if not differences:
         if files := _edited_files(comparison):
-            return f"the runs differ in {words.listed(files)}"
+            return f"the runs differ in {listed(files)}"
         differences = list(comparison.differs)
     if not differences:
         return "nothing differs"
@@ -39,7 +40,7 @@ def _differences(comparison: Comparison) -> str:
     paths = [difference.path for difference in differences]
     if len(paths) > MOST_SETTINGS:
         paths = [path.partition(".")[0] for path in paths]
-    return f"the runs differ in {words.listed(list(dict.fromkeys(paths)))}"
+    return f"the runs differ in {listed(list(dict.fromkeys(paths)))}"
 
 
 def _is_worth_naming(difference: Difference) -> bool:

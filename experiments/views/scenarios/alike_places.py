@@ -4,11 +4,12 @@ Places with about the same harm share a line, and places without harm move into 
 For example, `eu down 10 s` at eu and `us down 9 s` at us are alike, but `us down 5 s` at us is not.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import groupby
 from math import isclose
 
+from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmRow, HarmTable
@@ -20,7 +21,7 @@ NOT_DRAWN = (*GRAVE, "exit", "unknown", "untested")  # the aspects that no strip
 def joined_places(rows: Sequence[HarmRow]) -> Iterator[HarmRow]:
     """Alike places of a failure share the line of the first, which names the others: `at us; eu alike`."""
     for _, rows_of_failure in groupby(rows, lambda row: (row.names, row.titles)):
-        alike_sets = _alike_sets(rows_of_failure)
+        alike_sets = clustered(rows_of_failure, lambda row, members: _are_alike(members[0], row))
         for first, *others in sorted(alike_sets, key=len):  # the exceptions come first
             if not others:
                 yield first
@@ -29,19 +30,6 @@ def joined_places(rows: Sequence[HarmRow]) -> Iterator[HarmRow]:
             else:
                 names = ", ".join(name for row in others for name in row.place_names)
                 yield first._replace(where=f"{first.where}; {names} alike")
-
-
-def _alike_sets(rows: Iterable[HarmRow]) -> list[list[HarmRow]]:
-    """Each row joins the first set whose first row is like it, or else begins a new set."""
-    alike_sets: list[list[HarmRow]] = []
-    for row in rows:
-        for alike in alike_sets:
-            if _are_alike(alike[0], row):
-                alike.append(row)
-                break
-        else:
-            alike_sets.append([row])
-    return alike_sets
 
 
 def without_harmless_places(table: HarmTable) -> HarmTable:

@@ -8,6 +8,7 @@ from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import JudgedRow
 from splitbrain.experiments.compare.metrics.shown_metrics import shown_metrics
 from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.lists import listed
 
 
 @pytest.mark.parametrize(
@@ -26,7 +27,7 @@ def test_a_value_has_three_digits_and_its_unit(value, unit, text):
 
 
 def test_a_list_is_cut_only_if_two_names_or_more_are_saved():
-    assert [words.listed("vwxyz"[:count]) for count in (1, 4, 5)] == ["v", "v, w, x and y", "v, w, x and 2 more"]
+    assert [listed("vwxyz"[:count]) for count in (1, 4, 5)] == ["v", "v, w, x and y", "v, w, x and 2 more"]
 
 
 def expectation(name, counts_a, counts_b):

@@ -11,6 +11,7 @@ from splitbrain.experiments.results.harms.cells.user_names import requests_text,
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import time_range_text, time_text
+from splitbrain.experiments.text.lists import listed
 
 FEW = 5  # of fewer requests, a phrase gives only the count, since their share or length would mean little
 APART = 1.5  # if one latency is so many times another, a phrase gives both
@@ -40,13 +41,8 @@ def spaced(*parts: str) -> str:
 
 
 def some(names: Sequence[str], joint: str = "and") -> str:
-    """Lists names as in a sentence: `a, b and c`, or `a, b and 4 more` if they are too many."""
-    if len(names) < 2:
-        return "".join(names)
-    if len(names) > MOST_NAMED:
-        listed = names[: MOST_NAMED - 1]
-        names = [*listed, f"{len(names) - len(listed)} more"]
-    return f"{', '.join(names[:-1])} {joint} {names[-1]}"
+    """A list that is short enough for a cell: `a, b and c`, or `a, b and 4 more`."""
+    return listed(names, most=MOST_NAMED - 1, joint=joint)
 
 
 def to_the_end(lasts_to_end: bool) -> str:
