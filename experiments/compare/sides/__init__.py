@@ -17,7 +17,8 @@ Naming
     parameters.py    the settings of a run as dotted paths, and which differ between sides
     setups.py        what a design is, apart from its seeds
     settings.py      the settings in which designs differ, with short titles
-    titles.py        names sides by those settings
+    title_parts.py   the label and the settings that a side's title has
+    titles.py        distinct titles for sides, from those parts and the names that the user gave
     json_titles.py   the titles in the older keys of the JSON
     history.py       what changed between two groups of one experiment
 """

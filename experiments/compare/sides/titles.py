@@ -1,38 +1,36 @@
 """Names the sides of a comparison, and the designs in a list or a chart, however they were selected.
 
-A side's *title*, such as `raft nodes=5`, is a label and some words. The *label* (`raft`) is its tag, variant,
-experiment or fabric, and may be empty. Each *word* (`nodes=5`) is a setting, fault or file of code in which it differs
-from its *peers*: the sides with the same label, or all sides if it has none.
-
-If peers differ in many settings, a title leaves out the *usual* values. Four sides that each change at most one of
-three settings are called `usual settings`, `fsync=10ms`, `nodes=5` and `pre_vote=true`.
+A side's *title*, such as `raft nodes=5`, is a *label* (`raft`) and some *words* (`nodes=5`); see `title_parts.py`.
+A name that the user chose replaces both. Sides whose titles are still equal get, in turn: a detail such as their
+commit, their seeds, their reference, and a number.
 
 A *reference* such as `@last~1`, `NAME~1` or an id says nothing to a reader, and moves with the next run. It only names
 sides that differ in nothing.
 """
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.sides.pairing import Runs, seeds_text
 from splitbrain.experiments.compare.sides.settings import (
-    LACKING,
     Designs,
     Setting,
     differing_details,
     differing_settings,
     first_setup,
 )
-from splitbrain.experiments.compare.sides.setups import Setup, setups_of
+from splitbrain.experiments.compare.sides.setups import setups_of
+from splitbrain.experiments.compare.sides.title_parts import labels_of, texts_that_tell_apart, words_and_usual_values
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.marks import read_marks
 from splitbrain.experiments.results.store.naming import steps_back
+from splitbrain.experiments.text.lists import joined
 
-MOST_ALWAYS_NAMED = 2  # if peers differ in more settings, their titles leave out the usual values
 MOST_IN_TITLE = 3  # words; further ones become `and 2 more`
 SHORTEST_ID_PREFIX = 4  # characters
 USUAL = "usual settings"  # the title of the side that is unusual in nothing
@@ -79,7 +77,7 @@ def name_sides(sides: Sequence[Runs]) -> Names:
     have no labels, as in `main`. If they have, it is among the `tags`.
     """
     designs = [setups_of(side.runs) for side in sides]
-    has_labels = any(_labels(designs))
+    has_labels = any(labels_of(designs))
     chosen = [""] * len(sides)
     trailing_tags: dict[int, str] = {}
     for index, tag in enumerate(_distinctive_tags(sides)):
@@ -114,45 +112,77 @@ def name_designs(
         last_resorts: texts for each side, which are tried in turn for the sides that nothing else tells apart.
     """
     settings = differing_settings(sides)
-    labels = _labels(sides)
-    words, usual = _words_and_usual_values(labels, settings)
-    title_if_empty = USUAL if usual else ""
-
-    # A name that the user chose is the whole title. The side keeps its other words, for views that have room.
-    title_words = [list(side_words) for side_words in words]
-    for index, name in enumerate(chosen):
+    labels = labels_of(sides)
+    words, usual = words_and_usual_values(labels, settings)
+    if_empty = USUAL if usual else ""
+    drafts = [
+        _Draft(label, list(of_side), list(of_side), if_empty) for label, of_side in zip(labels, words, strict=True)
+    ]
+    for draft, name in zip(drafts, chosen, strict=False):
         if name:
-            labels[index] = name
-            title_words[index] = []
-            words[index] = [word for word in words[index] if word != name]
-
-    def titles_so_far() -> list[str]:
-        return [title or title_if_empty for title in _labels_with_words(labels, title_words)]
+            draft.rename(name)
 
     # Sides that still have equal titles are told apart by details, such as the commit, and then by the last resorts.
     for detail in differing_details(sides):
-        added_words = _texts_that_tell_apart(titles_so_far(), detail.words)
-        if any(added_words):
+        if additions := _additions(drafts, detail.words):
             settings.append(detail)
-        for index, word in enumerate(added_words):
-            if word:
-                words[index].append(word)
-                title_words[index].append(word)
+        for draft, word in additions:
+            draft.words.append(word)
+            draft.title_words.append(word)
     for texts in last_resorts:
-        labels = _appended(labels, _texts_that_tell_apart(titles_so_far(), texts))
+        for draft, text in _additions(drafts, texts):
+            draft.label = f"{draft.label} {text}".strip()
 
-    titles = []
-    for side, title in zip(sides, _titles(labels, title_words), strict=True):
-        titles.append(title or title_if_empty or first_setup(side).experiment)
+    titles = (title or first_setup(side).experiment for side, title in zip(sides, _final_titles(drafts), strict=True))
+    labels = [draft.label for draft in drafts]
     if any(labels == setting.words for setting in settings):
         labels = [""] * len(labels)  # they only repeat a setting, as `fsync=1ms` and `fsync=5ms` of `--group-by` do
     return Names(
         titles=tuple(titles),
         labels=tuple(labels),
         settings=tuple(settings),
-        words=tuple(map(tuple, words)),
+        words=tuple(tuple(draft.words) for draft in drafts),
         usual=tuple(usual),
     )
+
+
+@dataclass
+class _Draft:
+    """The name of one side, while it is being told from the others."""
+
+    label: str
+    words: list[str]  # all that describe the side
+    title_words: list[str]  # those that follow the label in its title
+    if_empty: str  # its title if it has neither a label nor words
+
+    @property
+    def title(self) -> str:
+        return " ".join((self.label, *self.title_words)).strip() or self.if_empty
+
+    @property
+    def short_title(self) -> str:
+        """`raft nodes=5 fsync=1ms pre_vote=true and 2 more`."""
+        words = joined(self.title_words, most=MOST_IN_TITLE, separator=" ")
+        return f"{self.label} {words}".strip() or self.if_empty
+
+    def rename(self, name: str) -> None:
+        """Make a name that the user chose the whole title. The side keeps its other words, for views that have room."""
+        self.label = name
+        self.title_words = []
+        self.words = [word for word in self.words if word != name]
+
+
+def _additions(drafts: Sequence[_Draft], texts: Sequence[str]) -> list[tuple[_Draft, str]]:
+    """The sides whose text tells them from another side with their title, each with that text."""
+    telling = texts_that_tell_apart([draft.title for draft in drafts], texts)
+    return [(draft, text) for draft, text in zip(drafts, telling, strict=True) if text]
+
+
+def _final_titles(drafts: Sequence[_Draft]) -> list[str]:
+    """The short titles, unless cutting them short gives two sides one title."""
+    short_titles = [draft.short_title for draft in drafts]
+    whole_titles = [draft.title for draft in drafts]
+    return short_titles if len(set(short_titles)) == len(set(whole_titles)) else whole_titles
 
 
 def is_id(name: str, run: StoredRun) -> bool:
@@ -191,116 +221,3 @@ def _tags_of(side: Runs) -> set[str]:
 def short_reference(name: str, first_run: StoredRun) -> str:
     """A side's name as requested, except that a run's folder is shortened to its id."""
     return first_run.origin.run if first_run.path.name in name else name
-
-
-def _labels(sides: Sequence[Designs]) -> list[str]:
-    """Each side's label, such as `bank raft sim`: its experiment, variant and fabric, as far as they are needed.
-
-    The variant is named if the sides differ in it. The experiment is named if they differ in it and the variants don't
-    name every side distinctly. The fabric is named only for sides that would still have equal labels.
-    """
-    variants = _common_value_of_each(sides, lambda setup: setup.variant)
-    labels = [""] * len(sides)
-    if len(set(variants)) > 1:
-        labels = _appended(labels, variants)
-
-    experiments = _common_value_of_each(sides, lambda setup: setup.experiment)
-    are_variants_enough = all(labels) and len(set(labels)) == len(labels)
-    if len(set(experiments)) > 1 and not are_variants_enough:
-        labels = _appended(experiments, labels)
-
-    fabrics = _common_value_of_each(sides, lambda setup: setup.fabric)
-    return _appended(labels, _texts_that_tell_apart(labels, fabrics))
-
-
-def _common_value_of_each(sides: Sequence[Designs], value_of: Callable[[Setup], str]) -> list[str]:
-    """For each side, the value that all its designs have; "" if they differ in it."""
-    common_values = []
-    for side in sides:
-        values = {value_of(setup) for setup in side.values()}
-        common_values.append(values.pop() if len(values) == 1 else "")
-    return common_values
-
-
-def _words_and_usual_values(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
-    """For each side the words of its title, such as `fsync=10ms`; and the usual values that some titles leave out.
-
-    The usual value of a setting is that of the most ordinary side. The commonest value of each setting would not do,
-    since together those may fit no design: five servers, but one in each of three regions.
-    """
-    differing_paths = {label: _paths_differing_within(label, labels, settings) for label in set(labels)}
-    sides_by_setting: dict[Setting, list[int]] = {}  # the indexes of the sides whose peers differ in the setting
-    for setting in settings:
-        if indexes := [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]:
-            sides_by_setting[setting] = indexes
-    rare_value_counts = _count_rare_values(sides_by_setting)
-
-    words: list[list[str]] = [[] for _ in labels]
-    usual_words: list[str] = []
-    for setting, indexes in sides_by_setting.items():
-        most_ordinary_side = min(indexes, key=lambda index: rare_value_counts[index])
-        usual_value = setting.values[most_ordinary_side]
-        word_of_side = setting.words
-        for index in indexes:
-            value, word = setting.values[index], word_of_side[index]
-            peers_differ_in_few = len(differing_paths[labels[index]]) <= MOST_ALWAYS_NAMED
-            is_unusual = value not in (usual_value, LACKING)
-            if setting.is_axis or peers_differ_in_few or is_unusual:
-                words[index].append(word)
-            elif value != LACKING and word not in usual_words:
-                usual_words.append(word)
-    return words, usual_words
-
-
-def _count_rare_values(sides_by_setting: Mapping[Setting, Sequence[int]]) -> Counter[int]:
-    """By the index of each side, the number of settings in which it does not have the commonest value."""
-    counts: Counter[int] = Counter()
-    for setting, sides in sides_by_setting.items():
-        commonest, _ = Counter(setting.values[index] for index in sides).most_common(1)[0]
-        counts.update(index for index in sides if setting.values[index] != commonest)
-    return counts
-
-
-def _paths_differing_within(label: str, labels: Sequence[str], settings: Sequence[Setting]) -> set[str]:
-    """The paths of the settings that differ among the peers of a side with this label."""
-    peers = [index for index, other in enumerate(labels) if other == label or not label]
-    paths = set()
-    for setting in settings:
-        if len({setting.values[index] for index in peers}) > 1:
-            paths.add(setting.path)
-    return paths
-
-
-def _titles(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
-    """Each label with its words. A long list of words is cut short, unless that gives two sides one title."""
-    short_titles = _labels_with_words(labels, [_cut_short(side_words) for side_words in words])
-    whole_titles = _labels_with_words(labels, words)
-    return short_titles if len(set(short_titles)) == len(set(whole_titles)) else whole_titles
-
-
-def _cut_short(words: Sequence[str]) -> Sequence[str]:
-    surplus = len(words) - MOST_IN_TITLE
-    if surplus <= 1:  # `and 1 more` would be no shorter than the word itself
-        return words
-    return [*words[:MOST_IN_TITLE], f"and {surplus} more"]
-
-
-def _labels_with_words(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
-    return [" ".join((label, *side_words)).strip() for label, side_words in zip(labels, words, strict=True)]
-
-
-def _appended(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
-    """For each side its title, followed by its text. Either may be empty."""
-    return [f"{title} {text}".strip() for title, text in zip(titles, texts, strict=True)]
-
-
-def _texts_that_tell_apart(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
-    """For each side its text, if the texts differ among the sides that have its title; else "".
-
-    The titles `raft`, `raft`, `paxos` with the texts `sim`, `ray`, `sim` give `sim`, `ray`, "". A side with an empty
-    title is compared with all sides.
-    """
-    texts_by_title: dict[str, set[str]] = {"": set(texts)}
-    for title, text in zip(titles, texts, strict=True):
-        texts_by_title.setdefault(title, set()).add(text)
-    return [text if len(texts_by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]
