@@ -3,8 +3,6 @@
 from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 
-from msgspec.structs import replace
-
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan
@@ -64,8 +62,7 @@ def _narrowed(match: Match, injections: Mapping[int, Sequence[FaultSpan]]) -> Ma
     for index, faults in injections.items():
         if faults:
             (step,) = match[index].row.steps
-            step = step._replace(labels=tuple(fault.label for fault in faults))
-            narrowed[index] = match[index]._replace(row=replace(match[index].row, steps=(step,)))
+            narrowed[index] = match[index].with_steps(step._replace(labels=tuple(fault.label for fault in faults)))
     return narrowed
 
 

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.results.harms.cells.user_names import users_title
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
@@ -15,7 +16,6 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.source import Source, once_per_source
 from splitbrain.experiments.results.store.users import load_table
-from splitbrain.experiments.views.overview.served import users_title
 
 
 class Strips(NamedTuple):

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.results.harms.cells.user_names import short_region, users_text
+from splitbrain.experiments.results.harms.cells.user_names import EVERYONE, short_region, users_title
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import ClassCounts, series_in
@@ -18,7 +18,6 @@ from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import STEPS, UserGroup
 from splitbrain.experiments.views.strips.marks import ORDER, marks_of, median_marks
 
-EVERYONE = "all users"
 LEAST_ROWS = 3  # that a workload may always have
 
 
@@ -50,11 +49,7 @@ class UserStrips:
         harmed_sets = self._harmed_sets()
         lines = []
         for workload in workloads:
-            workload_label = workload if len(workloads) > 1 else ""
-            most_lines = max(LEAST_ROWS, most_rows // len(workloads))
-            for users_label, marks in self._lines_of(workload, harmed_sets, most_lines):
-                label = ": ".join(text for text in (workload_label, users_label) if text)
-                lines.append((label, marks))
+            lines += self._lines_of(workload, harmed_sets, most_lines=max(LEAST_ROWS, most_rows // len(workloads)))
         return lines if len({marks for _, marks in lines}) > 1 else self.together()
 
     def _lines_of(
@@ -74,12 +69,13 @@ class UserStrips:
             worst_first = sorted(users_by_marks, key=_severity, reverse=True)
             for marks in worst_first[most_lines - 1 :]:
                 rest += users_by_marks.pop(marks)
+        all_users = self._with_short_regions(self._users)
         lines = []
         for marks, users in users_by_marks.items():
-            label = users_text(self._with_short_regions(users), self._with_short_regions(everyone))
-            lines.append((label, marks))
+            lines.append((users_title(self._with_short_regions(users), all_users), marks))
         if rest:
-            lines.append(("the rest", self._marks(rest)))
+            label = f"{workload}: the rest" if len(everyone) < len(self._users) else "the rest"
+            lines.append((label, self._marks(rest)))
         return lines
 
     def _harmed_sets(self) -> list[frozenset[UserGroup]]:

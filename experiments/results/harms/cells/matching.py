@@ -44,6 +44,10 @@ class RunRow(NamedTuple):
         """The names and the settings of its steps."""
         return [self.schedule.get(step.key, (step.name, None)) for step in self.row.steps]
 
+    def with_steps(self, *steps: InjectedStep) -> "RunRow":
+        """The same row with these steps in place of its own."""
+        return self._replace(row=replace(self.row, steps=steps))
+
 
 Match: TypeAlias = dict[int, RunRow]  # by the index of the run; some runs may be missing
 
@@ -128,10 +132,10 @@ def _single_steps_of(run: Run) -> list[RunRow]:
             untested = [record for record in run_row.untested if step.key in _keys_of(record, run)]
             first = by_key.get(step.key)
             if first is None:
-                by_key[step.key] = run_row._replace(row=replace(run_row.row, steps=(step,)), untested=untested)
+                by_key[step.key] = run_row.with_steps(step)._replace(untested=untested)
             else:
                 whole_step = step._replace(labels=first.row.steps[0].labels + step.labels)
-                by_key[step.key] = first._replace(row=replace(first.row, steps=(whole_step,)))
+                by_key[step.key] = first.with_steps(whole_step)
     return list(by_key.values())
 
 

@@ -8,8 +8,6 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TypeVar
 
-from msgspec.structs import replace
-
 from splitbrain.chaos.schedule import Step
 from splitbrain.chaos.user_fault import built_in_wording
 from splitbrain.experiments.define.plan import Plan
@@ -47,10 +45,9 @@ def in_force_titles(match: Match, matches: Sequence[Match], design_of_run: Seque
         runs_with_both = [index for index, row in match.items() if index in earlier and row.number != NO_ROW]
         in_force: Match = {}
         for index in runs_with_both:
-            earlier_row = earlier[index]
-            steps = tuple(step for step in earlier_row.row.steps if step.key in match[index].row.in_force)
+            steps = [step for step in earlier[index].row.steps if step.key in match[index].row.in_force]
             if steps:
-                in_force[index] = earlier_row._replace(row=replace(earlier_row.row, steps=steps))
+                in_force[index] = earlier[index].with_steps(*steps)
         if not in_force:
             continue
         designs = {design_of_run[index] for index in in_force}

@@ -3,12 +3,13 @@
 A *place* is a region, such as `eu-west-1`, or one of its zones, such as `eu-west-1a`.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from splitbrain.cluster.models.latency import without_zone
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 
+EVERYONE = "all users"
 LONGEST_LIST = 26  # characters; of a longer list of regions, only the first is named
 # These names are nouns too, and so have a plural.
 PLAIN_FUNCTIONS = {"read", "write", "get", "put", "delete", "add", "append", "transfer", "send"}
@@ -25,6 +26,15 @@ def singular(requests: str) -> str:
     """`write` for `writes`; `of the ...` for a name that has no singular."""
     nouns = {requests_text(noun): noun for noun in (*PLAIN_FUNCTIONS, DELIVERY)} | {"requests": "request"}
     return nouns.get(requests, f"of the {requests}")
+
+
+def users_title(some: Sequence[UserGroup], everyone: Collection[UserGroup]) -> str:
+    """The title of a line for users of one workload: `writes in eu-west-1`, `greedy: reads`, `all users`."""
+    workload = some[0].workload
+    peers = [group for group in everyone if group.workload == workload]
+    has_other_workloads = len(peers) < len(everyone)
+    texts = (workload if has_other_workloads else "", users_text(some, peers))
+    return ": ".join(text for text in texts if text) or EVERYONE
 
 
 def users_text(some: Collection[UserGroup], everyone: Collection[UserGroup]) -> str:
