@@ -500,6 +500,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.results.store.origin": ("experiments.results.store.checkout",),
     "experiments.results.store.query": ("experiments.results.store.sheet_texts", "experiments.results.store.views"),
     "experiments.results.store.recorded": ("experiments.results.store.verified",),
+    "experiments.results.store.removal": ("compat.amounts",),
     "experiments.results.store.source": ("compat.store",),
     "experiments.results.store.tables": ("compat.runs", "compat.store"),
     "experiments.tools.learn.teaching.folder": ("compat.course",),

@@ -8,7 +8,8 @@ from rich.console import Console
 from splitbrain.experiments.results.store.cache_files import remove_files
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.index import entries
-from splitbrain.experiments.results.store.removal import prepare_removal, remove, size_text, unneeded
+from splitbrain.experiments.results.store.removal import prepare_removal, remove, unneeded
+from splitbrain.experiments.text.amounts import size_text
 from splitbrain.experiments.views.terminal.output import NOT_OK, OK, Answer, answering, plain_table, store_option
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 

@@ -17,8 +17,8 @@ from splitbrain.experiments.results.store.removal import (
     remove,
     results_lost_with,
     size_bytes,
-    size_text,
 )
+from splitbrain.experiments.text.amounts import size_text
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted

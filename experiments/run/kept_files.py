@@ -7,7 +7,7 @@ import msgspec
 
 from splitbrain.cluster.processes.node_files import FOLDER, LEFT_OUT
 from splitbrain.experiments.results.store import Summary
-from splitbrain.experiments.results.store.removal import size_text
+from splitbrain.experiments.text.amounts import size_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.short_path import near
 

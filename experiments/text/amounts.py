@@ -23,7 +23,7 @@ def amount_text(value: float, unit: str, digits: int = SHORT) -> str:
     if unit == "s":
         return time_text(value * 1_000, digits)
     if unit == "bytes":
-        return _in_largest_unit(value, _SIZE_UNITS, digits)
+        return size_text(value, digits)
     if unit == "ops/s":
         return f"{number_text(value, digits)}/s"
     return number_text(value, digits)
@@ -43,6 +43,11 @@ def time_range_text(low_ms: float, high_ms: float, digits: int = SHORT) -> str:
         return high
     _, _, unit = high.partition(" ")
     return f"{low.removesuffix(f' {unit}')} to {high}"
+
+
+def size_text(size_bytes: float, digits: int = 3) -> str:
+    """A measured size: `12 bytes`, `1.52 MB`."""
+    return _in_largest_unit(size_bytes, _SIZE_UNITS, digits)
 
 
 def share_text(share: float, digits: int = SHORT) -> str:

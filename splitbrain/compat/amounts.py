@@ -74,3 +74,11 @@ def format_value(value: float | None, unit: str) -> str:
         return f"{value:,.0f} B"
     digits = f"{value:,.0f}" if abs(value) >= 1000 or value == int(value) else f"{value:.3g}"
     return digits if unit == "count" else f"{digits} {unit}"
+
+
+def size_text(size: int) -> str:
+    """Format a number of bytes, such as `1.5 MB`."""
+    for unit, factor in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)):
+        if size >= factor:
+            return f"{size / factor:.3g} {unit}"
+    return f"{size} B"

@@ -159,11 +159,3 @@ def size_bytes(path: Path) -> int:
     if not path.is_dir():
         return path.lstat().st_size
     return sum(file.lstat().st_size for file in path.rglob("*"))
-
-
-def size_text(size: int) -> str:
-    """Format a number of bytes, such as `1.5 MB`."""
-    for unit, factor in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)):
-        if size >= factor:
-            return f"{size / factor:.3g} {unit}"
-    return f"{size} B"

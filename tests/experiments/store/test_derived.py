@@ -17,7 +17,7 @@ from splitbrain.experiments.results.impact import run_impact
 from splitbrain.experiments.results.store import cache_files, derived, find_runs
 from splitbrain.experiments.results.store.cache_files import CACHE, Cached, read_cached, write_cached
 from splitbrain.experiments.results.store.derived import key_of, remembered, remembered_of_runs
-from splitbrain.experiments.results.store.removal import size_text
+from splitbrain.experiments.text.amounts import size_text
 from splitbrain.experiments.views.report import bundle
 
 TABLE = """\
