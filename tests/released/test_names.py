@@ -91,3 +91,10 @@ from splitbrain.actors.protocols.raft.messages import *
 assert Committed and AppendEntries
 """
     subprocess.run([sys.executable, "-c", code], check=True)
+
+
+def test_a_package_with_lazy_names_has_its_renamed_and_retired_ones():
+    from splitbrain.experiments.results import store
+
+    assert store.seal is store.finalise
+    assert store.runs is store.folder.runs

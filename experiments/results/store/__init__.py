@@ -21,17 +21,19 @@ runs/.activity-ID   the progress of a batch or a hunt; see `activity.py`
 Names are imported on first use, so that `list` reads the index without loading any checker or fabric.
 """
 
-from importlib import import_module
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.results.store.folder import OpenRun, StoredRun, create, open_run, runs, unreadable
+    from splitbrain.experiments.results.store.folder import OpenRun, StoredRun, create, open_run
     from splitbrain.experiments.results.store.naming import find_group, find_run, find_runs
     from splitbrain.experiments.results.store.origin import Origin
     from splitbrain.experiments.results.store.recorded import drop_journals, finalise, load_recording, tabled
     from splitbrain.experiments.results.store.summary import Expected, Summary
+else:
+    __getattr__, __dir__ = lazy_exports(__name__)
 
 __all__ = [
     "Expected",
@@ -48,23 +50,7 @@ __all__ = [
     "find_runs",
     "load_recording",
     "open_run",
-    "runs",
+    "runs",  # in `splitbrain/compat`, like `unreadable`
     "tabled",
     "unreadable",
 ]
-
-MODULES = {
-    "folder": ("OpenRun", "StoredRun", "create", "open_run", "runs", "unreadable"),
-    "naming": ("find_group", "find_run", "find_runs"),
-    "origin": ("Origin",),
-    "recorded": ("drop_journals", "load_recording", "finalise", "tabled"),
-    "summary": ("Expected", "Summary"),
-}
-
-
-def __getattr__(name: str) -> Any:
-    """Import a name of `__all__` from its module."""
-    for module, names in MODULES.items():
-        if name in names:
-            return getattr(import_module(f"{__name__}.{module}"), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

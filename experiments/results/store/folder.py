@@ -32,7 +32,7 @@ from splitbrain.experiments.results.store.description import (
     decoded,
     read_description,
 )
-from splitbrain.experiments.results.store.errors import DamagedRun, StoreError, as_store_error, note_unverified
+from splitbrain.experiments.results.store.errors import DamagedRun, StoreError, note_unverified
 from splitbrain.experiments.results.store.index import LOCK, locked
 from splitbrain.experiments.results.store.marks import MARKS
 from splitbrain.experiments.results.store.origin import Origin
@@ -279,32 +279,6 @@ def trusted(run: StoredRun) -> StoredRun:
     except (OSError, ValueError) as error:
         raise StoreError(f"{run.path / CODE} can't be read: {error}") from error
     return msgspec.structs.replace(run, plan=to_run(run.plan), is_trusted=True)
-
-
-def runs(store: Path) -> list[StoredRun]:
-    """All readable runs of a store with their full plans, oldest first. `index.entries` is faster."""
-    readable = []
-    for path in folders(store):
-        with suppress(StoreError):
-            readable.append(open_run(path))
-    return sorted(readable, key=lambda run: (run.origin.created_ns, run.state != "cut off", run.path.name))
-
-
-def unreadable(store: Path) -> list[str]:
-    """The error message for each run folder of the store that can't be read."""
-    reasons = []
-    for path in folders(store):
-        try:
-            open_run(path)
-        except StoreError as error:
-            reasons.append(str(error))
-    return reasons
-
-
-def folders(store: Path) -> list[Path]:
-    """The run folders of a store, sorted by name; empty if the store does not exist."""
-    with as_store_error(f"the store {store} can't be read"):
-        return sorted(plan.parent for plan in store.glob(f"[!.]*/{PLAN}"))
 
 
 def _decode_description(path: Path, description: Description) -> tuple[Plan, Origin, Summary | None]:
