@@ -138,8 +138,8 @@ class Run(NamedTuple):
 
 
 def _harms(run: StoredRun, field: str) -> list[Harm]:
+    from splitbrain.experiments.results.completed import measured_in_group
     from splitbrain.experiments.results.harms.cells.phrases import harm_text
-    from splitbrain.experiments.results.survival.calm_runs import measured_in_group
 
     summary = measured_in_group(run).summary
     if summary is None or (impact := summary.impact) is None:

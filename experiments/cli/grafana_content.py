@@ -10,10 +10,10 @@ from splitbrain.experiments.compare.sides.pairing import as_in_file
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.meters.about import point_label
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, load_recording
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.run.execute import Finished

@@ -11,15 +11,14 @@ from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.define.plan.actors import event_types
 from splitbrain.experiments.define.selection import Selection, only_name
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.completed import calm_runs_of, measured_in_group, with_users
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.lost import lacks_others
 from splitbrain.experiments.results.store.marks import read_marks
 from splitbrain.experiments.results.store.summary import Effects
-from splitbrain.experiments.results.survival.calm_runs import calm_runs_of, measured_in_group
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.views.terminal.group_answer import run_document
@@ -110,7 +109,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; it has not been checked")
             out.print(f"check:  splitbrain check {stored.origin.run}")
         elif summary is not None:
-            calm = [Run(run.plan, run.summary) for run in calm_runs_of(stored) if run.summary]
+            calm = runs_with_summaries(calm_runs_of(stored))
             run_view(out, stored.path, stored.plan, summary, calm)
         if summary is not None:
             print_metrics(out, stored.plan, summary, labels=labels)

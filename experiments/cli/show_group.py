@@ -8,14 +8,12 @@ from rich.console import Console
 
 from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.define.scenario import OWN, UNTITLED
-from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.impact.runs import with_harms
+from splitbrain.experiments.results.completed import group_with_harms, with_users
+from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.naming import some
-from splitbrain.experiments.results.survival.calm_runs import measured_together
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.results.survival.names import design_names
 from splitbrain.experiments.results.survival.table import Place, Survival
@@ -40,7 +38,7 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         labels: add a table of all metrics.
         only: those of the runs to show; by default all.
     """
-    lost, runs = lost_runs(runs), _with_harms(list(map(with_metrics, _without_repeated(only or runs))))
+    lost, runs = lost_runs(runs), group_with_harms(list(map(with_metrics, _without_repeated(only or runs))))
     done = _finished(runs)
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
@@ -65,7 +63,7 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
 
 def show_markdown(name: str, runs: Sequence[StoredRun]) -> Answer:
     """Show a group's table of scenarios in Markdown."""
-    runs = _with_harms(runs)
+    runs = group_with_harms(runs)
     lost = paragraphs(f"Lost: {one}" for one in lost_runs(runs))
     lines = [*group_lines(_table(name, runs, "--markdown")), *ending_of(_finished(runs)).markdown(), *lost]
     return show_group(name, runs)._replace(view=lambda out: print(*lines, sep="\n", file=out.file))
@@ -132,19 +130,14 @@ def _chosen(option: str, name: str | None, choices: Mapping[str, _Choice]) -> _C
 
 
 def _survival(runs: Sequence[StoredRun]) -> Survival | None:
-    done = _finished(list(map(with_users, _with_harms(_without_repeated(runs)))))
-    return shown_survival([Run(run.plan, run.summary) for run in done])
+    done = _finished(list(map(with_users, group_with_harms(_without_repeated(runs)))))
+    return shown_survival(runs_with_summaries(done))
 
 
 def _table(name: str, runs: Sequence[StoredRun], option: str) -> Survival:
     if table := _survival(runs):
         return table
     raise BadRequest(f"{option} needs a group that ran under several scenarios, and {name} is none; leave it out")
-
-
-def _with_harms(runs: Sequence[StoredRun]) -> list[StoredRun]:
-    """In this order, the record of an earlier release's run is read only once."""
-    return list(map(with_harms, measured_together(runs)))
 
 
 def _without_repeated(runs: Sequence[StoredRun]) -> list[StoredRun]:

@@ -20,13 +20,13 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import KEY_METRICS, METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in, shortage_metrics
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.completed import measured_together
+from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.results.overview.broken import untested_in
 from splitbrain.experiments.results.overview.readings import DOWNTIME
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.survival.builder import survival_of
-from splitbrain.experiments.results.survival.calm_runs import measured_together
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.run.sweep import (
@@ -166,7 +166,7 @@ def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool, chosen: 
         "notes": [ran_out] if ran_out else [],
         "ok": together.ok,
     }
-    if survival := survival_of(Run(row.plan, row.summary) for row in rows if row.summary):
+    if survival := survival_of(runs_with_summaries(rows)):
         document["scenarios"] = survival.to_json()
     if untested := untested_in((row.plan, row.summary) for row in rows):
         document["untested"] = untested

@@ -26,7 +26,7 @@ from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.compare.tested import tested_comparison
 from splitbrain.experiments.measure.metrics.phases import faults_among
 from splitbrain.experiments.results.harms.cells.statements import untested_count
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.harms.severity import worst_first
 from splitbrain.experiments.results.overview.results import fabrics_text
 from splitbrain.experiments.results.store import StoredRun
@@ -163,5 +163,5 @@ def _what_ran(sides: Sequence[ComparableSide]) -> tuple[str, ...]:
     """The lines on the sides' servers, users, first leaders, keys and timeouts."""
     runs_by_title = {}
     for side, runs in sides:
-        runs_by_title[side.title] = [Run(run.plan, run.summary) for run in runs if run.summary]
+        runs_by_title[side.title] = runs_with_summaries(runs)
     return tuple(what_sides_ran(runs_by_title))

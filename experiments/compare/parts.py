@@ -32,7 +32,7 @@ from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics.phases import phase_of
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.cells.design_cell import whole
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.harms.severity import worst_first
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Harm
@@ -111,7 +111,7 @@ def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
     """An example of each topic of these runs' harms, and those of the typical run, the worst first."""
     if not runs:
         return ()
-    cell = whole([Run(run.plan, run.summary) for run in runs if run.summary])
+    cell = whole(runs_with_summaries(runs))
     harms = cell.example_harms
     harms += cell.typical.harms
     return worst_first(dict.fromkeys(harms))

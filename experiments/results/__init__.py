@@ -9,4 +9,6 @@ harms/      who a fault harmed, how, for how long and why, and the words for it
 judge/      applies the checkers, metrics and expectations to a recording
 store/      run folders on disk: their files, tables, index and cache
 alike.py    sorts users or rows that are alike into sets
+
+Above them, completed.py brings the stored runs of any release into today's form.
 """

@@ -2,13 +2,9 @@
 
 from collections.abc import Sequence
 
-from msgspec.structs import replace
-
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Runs, ready
 from splitbrain.experiments.define.plan.scenarios import scenario_of
-from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.completed import measured_together, with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.other_releases import measured_anew, release_of, this_release
 
@@ -47,7 +43,4 @@ def _measured_by_one_release(sides: Sequence[ComparableSide]) -> tuple[list[Comp
 def _measured_runs(side_runs: Sequence[StoredRun], references: Sequence[StoredRun]) -> list[StoredRun]:
     """One side's runs, each with its harms measured against a calm run among them or among the `references`."""
     runs = [with_users(run) if run.path.exists() else run for run in side_runs]
-    measured = against_calm(Run(run.plan, run.summary) for run in (*runs, *references) if run.summary)
-    # Every run has a summary, since `ready` left out the others. So the filter above only narrows the type, and
-    # `measured` is in the order of `runs`. The references come last, so `zip` drops them.
-    return [replace(run, summary=summary) for run, (_, summary) in zip(runs, measured, strict=False)]
+    return measured_together([*runs, *references])[: len(runs)]

@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.findings import direction_of_changes, findings_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE, ComparableSide, Matched, match
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.survival.builder import survival_of, table_of
 from splitbrain.experiments.results.survival.table import Outcome, Place, Survival
@@ -21,7 +21,7 @@ def tables_of_sides(sides: Sequence[ComparableSide]) -> dict[str, Survival]:
     """Each side's table by its letter; empty unless each side has one that shares a cell with the baseline's."""
     tables = {}
     for side, runs in sides:
-        table = survival_of(Run(run.plan, run.summary) for run in runs if run.summary)
+        table = survival_of(runs_with_summaries(runs))
         if not table:
             return {}
         tables[side.letter] = table

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from contextlib import suppress
 from functools import lru_cache, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
@@ -28,6 +28,20 @@ class Run(NamedTuple):
     def impact(self) -> Impact:
         """All that its summary says about its users; empty if its harms were not measured."""
         return self.summary.impact or Impact()
+
+
+class HasSummary(Protocol):
+    """A struct such as a stored run, a finished run, or a row of a sweep."""
+
+    @property
+    def plan(self) -> Plan: ...
+    @property
+    def summary(self) -> Summary | None: ...
+
+
+def runs_with_summaries(runs: Iterable[HasSummary]) -> list[Run]:
+    """The plan and the summary of each run that has one."""
+    return [Run(run.plan, run.summary) for run in runs if run.summary]
 
 
 def calm_runs(runs: Sequence[Run]) -> list[Run | None]:

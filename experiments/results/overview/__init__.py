@@ -14,5 +14,5 @@ caveats.py        notes on what a metric leaves out
 formatting.py     the values of metrics, times and long lists as text
 fault_words.py    a fault's title (default_wording.py: that of a fault which declares none)
 fault_bars.py     the bars of faults in a timeline (command_records.py: what a summary keeps of commands)
-users.py          what a summary keeps of the table of users (stored.py: adds it to the runs of earlier releases)
+users.py          what a summary keeps of the table of users
 """

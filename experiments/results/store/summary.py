@@ -145,12 +145,12 @@ class Effects(msgspec.Struct, frozen=True, kw_only=True):
     # For each error that counts against availability, how many operations after the warm-up got it as their reply.
     errors: dict[str, int] | None = None  # None: stored by an earlier release
     timeline: Timeline | None = None  # None: stored by an earlier release, or ended within the warm-up
-    users: UserTimeline | None = None  # None: stored by an earlier release; see `overview.stored`
+    users: UserTimeline | None = None  # None: stored by an earlier release; see `results.completed`
     reasons: dict[str, int] | None = None  # like `errors`, but of all requests that did not succeed
     refused: int = 0  # those of them that a service refused, which counts as an answer
     missed: int = 0  # of the injected faults, those that are known to have hit nothing
     recovery_note: str = ""  # the one of `remarks` that explains the times of recovery
-    steps: tuple[StepRecord, ...] | None = None  # None: stored by an earlier release; see `overview.stored`
+    steps: tuple[StepRecord, ...] | None = None  # None: stored by an earlier release; see `results.completed`
     commands: tuple[CommandRecord, ...] | None = None  # likewise
 
     @property
@@ -239,7 +239,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     def untested_steps(self) -> tuple[StepRecord, ...]:
         """The steps that the run did not test, and the optional ones too if no fault hit anything.
 
-        For a run of an earlier release, call `overview.stored` first.
+        For a run of an earlier release, call `completed.with_users` first.
         """
         effects = self.effects or Effects()
         short = (step for step in effects.steps or () if step.outcome != "injected")

@@ -16,11 +16,11 @@ from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
+from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.broken import untested_in
 from splitbrain.experiments.results.overview.results import Overview
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.results import Overview, overview
 from splitbrain.experiments.results.store import StoredRun
@@ -33,7 +33,7 @@ def overview_of(columns: Sequence[Runs], *, is_group_ok: bool = True) -> Overvie
 
 
 def _judged(columns: Sequence[Runs]) -> dict[str, list[Run]]:
-    return {name: [Run(run.plan, run.summary) for run in runs if run.summary] for name, runs in columns}
+    return {name: runs_with_summaries(runs) for name, runs in columns}
 
 
 def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Child:

@@ -10,11 +10,11 @@ from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction
+from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.overview.caveats import of_latencies
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.overview.results import Overview
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.source import Source
 from splitbrain.experiments.results.store.what_ran import what_ran

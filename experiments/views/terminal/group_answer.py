@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from splitbrain.experiments.define.plan.scenarios import scenario_of
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.terminal.ending import ending_of, verdict_document
@@ -40,7 +40,7 @@ def survival_in(done: Sequence[Finished]) -> "Survival | None":
         return None
     from splitbrain.experiments.results.survival.builder import survival_of  # lazy: most groups have no scenarios
 
-    return survival_of(Run(run.plan, run.summary) for run in done)
+    return survival_of(runs_with_summaries(done))
 
 
 def table_cases(done: Sequence[Finished]) -> Iterator[Case]:

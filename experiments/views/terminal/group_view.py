@@ -14,7 +14,7 @@ from splitbrain.experiments.define.plan.short_names import by_short_name, short_
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.measure.over_seeds import statistic_name
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, broken_lines, untested_in
 from splitbrain.experiments.results.overview.caveats import of_missing_values
@@ -225,7 +225,7 @@ def side_by_side(done: Sequence[Finished]) -> dict[str, list[Finished]]:
 
 def runs_by_variant(done: Sequence[Finished]) -> dict[str, list[Run]]:
     """The plans and summaries of the runs `side_by_side`."""
-    return by_short_name([Run(run.plan, run.summary) for run in done], lambda run: run.plan)
+    return by_short_name(runs_with_summaries(done), lambda run: run.plan)
 
 
 def _runs(done: Sequence[Finished]) -> TextTable:

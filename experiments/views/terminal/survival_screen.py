@@ -11,7 +11,7 @@ from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.cells.words import some
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, unmet
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations
@@ -58,7 +58,7 @@ def print_survival(
         more: a command's own lines.
         ending: the comparison of the designs.
     """
-    if (table := shown_survival([Run(run.plan, run.summary) for run in done])) is None:
+    if (table := shown_survival(runs_with_summaries(done))) is None:
         return False
     width = whole_width(out)
     plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 import splitbrain
 from splitbrain.experiments.define.spec.file_model import fields_of
 from splitbrain.experiments.define.spec.schedule import SteadyFile
-from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report.commands import run_commands
 from splitbrain.experiments.views.report.run_page import run_page

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 import splitbrain
 from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.measure.recording import long_history
-from splitbrain.experiments.results.overview.stored import with_users
+from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.store import find_runs
 
 CUT = {

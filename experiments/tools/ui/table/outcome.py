@@ -14,10 +14,10 @@ from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.harms.cells.statements import untested_count
-from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.overview.stored import with_users
 from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -65,7 +65,7 @@ def _outcome(stored: Sequence[StoredRun]) -> Child:
     # The harms of an earlier release's run take reading its whole history.
     if not all(run.summary and run.summary.impact for run in stored):
         return NO_OUTCOME
-    runs = against_calm(Run(run.plan, run.summary) for run in map(with_users, stored) if run.summary)
+    runs = against_calm(runs_with_summaries(map(with_users, stored)))
     return [*_verdict(stored), *(h("p", text) for text in _on_harms(runs) if text)] or NO_OUTCOME
 
 
