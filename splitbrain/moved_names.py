@@ -432,6 +432,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.tools.debug.diagnosis.words": ("compat.diagnosis",),
     "experiments.views.exporters.files": ("cluster.whole_files",),
     "experiments.views.exporters.grafana.panels": ("compat.report",),
+    "experiments.views.exporters.entries": ("experiments.measure.recording.long_history",),
     "experiments.views.exporters.spans": ("experiments.views.exporters.paths",),
     "experiments.measure.formats.building": ("compat.formats",),
     "experiments.measure.formats.jepsen_log": ("compat.formats",),

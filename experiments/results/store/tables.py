@@ -280,15 +280,18 @@ def _by_tag(events: tuple[type[Event], ...]) -> dict[str, type[Event]]:
 
 
 def read_events(
-    folder: Path, events: tuple[type[Event], ...], *, only: tuple[type[Event], ...] | None = None
+    folder: Path, events: tuple[type[Event], ...], *, only: tuple[type[Event], ...] | None = None, where: str = "true"
 ) -> Iterator[Entry]:
     """Yield the entries other than invokes and returns, in order; with `only`, just those of these types.
 
+    Args:
+        where: an SQL condition that the entries must meet too.
+
     Raises: UnreadableTable, as soon as something can't be read; KeyError for an event that no actor of the run emits.
     """
-    kinds, query = _by_tag(events), f"SELECT time_ns, node, kind, fields FROM {parquet.FILE}"
-    where, values = ("", []) if only is None else ("WHERE list_contains(?, kind)", [list(map(tag_of, only))])
-    for time_ns, node, tag, fields in rows_in(folder / EVENTS, f"{query} {where}", *values):
+    kinds, query = _by_tag(events), f"SELECT time_ns, node, kind, fields FROM {parquet.FILE} WHERE {where}"
+    of_kinds, values = ("", []) if only is None else ("AND list_contains(?, kind)", [list(map(tag_of, only))])
+    for time_ns, node, tag, fields in rows_in(folder / EVENTS, f"{query} {of_kinds}", *values):
         yield Entry(time_ns, node, msgspec.convert([tag, *from_json(fields).values()], kinds[tag], str_keys=True))
 
 

@@ -4,13 +4,11 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-import duckdb
 import msgspec
 
-from splitbrain.actors.history import Invoke, Operation, Return
+from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Event
 from splitbrain.cluster.journal import (
-    FABRIC_EVENTS,
     Entry,
     FaultHealed,
     FaultInjected,
@@ -20,12 +18,11 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.experiments.define.plan.actors import event_types, topology_of
 from splitbrain.experiments.measure.recording import Recording, parquet, record
-from splitbrain.experiments.measure.recording.databases import connection_for
-from splitbrain.experiments.measure.recording.stored_values import OPERATION_SQL, from_json, operation_of
+from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
+from splitbrain.experiments.measure.recording.stored_values import OPERATION_SQL, operation_of
 from splitbrain.experiments.results.store import StoredRun, StoreError, load_recording, tables
+from splitbrain.experiments.results.store.event_rows import tag_of
 from splitbrain.experiments.results.store.verified import required_table
-
-ROWS = 4096  # rows fetched at a time
 
 
 def entries(
@@ -38,16 +35,11 @@ def entries(
 
     Raises: StoreError if the run is not over, or its tables can't be read.
     """
+    in_period = f"time_ns BETWEEN {from_ns} AND {_end(to_ns)}"
     with _as_store_error(stored):  # a user-defined class may no longer exist
-        types = (*event_types(stored.plan), *FABRIC_EVENTS)
-    types_by_tag = {str(kind.__struct_config__.tag): kind for kind in types}
-    tags = [str(kind.__struct_config__.tag) for kind in kinds if kind not in (Invoke, Return)]
-    query = f"""SELECT time_ns, node, kind, fields FROM {parquet.FILE}
-               WHERE list_contains(?, kind) AND time_ns >= ? AND time_ns <= ?"""
-    with _as_store_error(stored):
-        for time_ns, node, kind, fields in _rows(stored, tables.EVENTS, query, tags, from_ns, _end(to_ns)):
-            values_in_order = from_json(fields).values()
-            yield Entry(time_ns, node, msgspec.convert([kind, *values_in_order], types_by_tag[kind], str_keys=True))
+        types = event_types(stored.plan)
+        required_table(stored, tables.EVENTS)
+        yield from tables.read_events(stored.path, types, only=tuple(kinds), where=in_period)
 
 
 def operations(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None) -> Iterator[Operation]:
@@ -83,7 +75,7 @@ def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> t
 def count_events(stored: StoredRun, kind: type[Event], *, from_ns: int, to_ns: int | None) -> int:
     """The number of events of a kind within a period. Raises: see `entries`."""
     query = f"SELECT count(*) FROM {parquet.FILE} WHERE kind = ? AND time_ns >= ? AND time_ns <= ?"
-    return int(next(_rows(stored, tables.EVENTS, query, str(kind.__struct_config__.tag), from_ns, _end(to_ns)))[0])
+    return int(next(_rows(stored, tables.EVENTS, query, tag_of(kind), from_ns, _end(to_ns)))[0])
 
 
 def longest_ns(stored: StoredRun) -> int:
@@ -115,21 +107,20 @@ def recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:
 
 
 def _end(to_ns: int | None) -> int:
-    return (1 << 62) if to_ns is None else to_ns
+    return ENDLESS_NS if to_ns is None else to_ns
 
 
 def _rows(stored: StoredRun, table: str, query: str, *values: object) -> Iterator[tuple[Any, ...]]:
     path = required_table(stored, table)
-    with _as_store_error(stored), connection_for(path) as connection:  # this connection preserves the order of rows
-        cursor = connection.execute(query, [parquet.exactly(path), *values])
-        while rows := cursor.fetchmany(ROWS):
-            yield from rows
+    with _as_store_error(stored):
+        yield from tables.rows_in(path, query, *values)
 
 
 @contextmanager
 def _as_store_error(stored: StoredRun) -> Iterator[None]:
     try:
         yield
-    except (duckdb.Error, msgspec.MsgspecError, LookupError, TypeError, ValueError) as error:
-        line = str(error).splitlines()[0] if str(error) else type(error).__name__
+    except (tables.UnreadableTable, msgspec.MsgspecError, LookupError, TypeError, ValueError) as error:
+        cause = error.__cause__ if isinstance(error, tables.UnreadableTable) else error
+        line = str(cause).splitlines()[0] if str(cause) else type(cause).__name__
         raise StoreError(f"the record in {stored.path} can't be read by this splitbrain: {line}") from error
