@@ -18,7 +18,6 @@ from splitbrain.experiments.views.exporters.grafana.panels import BUCKET_SERIES
 from splitbrain.experiments.views.exporters.grafana.promql import WINDOW
 from splitbrain.experiments.views.overview.claim_words import measured_text
 from splitbrain.experiments.views.report import bundle, changes, side_sections, verdicts
-from splitbrain.experiments.views.report.axes import Axis, is_wide
 from splitbrain.experiments.views.report.charts import Key
 from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_of_group, sides_page
 from splitbrain.experiments.views.report.markup import Markup, h
@@ -40,17 +39,6 @@ STORY = (("at", None), ("what happened", None))
 CHECKS = ("check", "passed", "passed", "did not pass")
 EXPECTATIONS = ("expectation", "passed", "passed", "did not pass")
 value_of = measured_text
-
-
-class Scale:
-    """Maps values to positions on an axis, in per cent."""
-
-    def __init__(self, low: float, high: float) -> None:
-        self.low, self.high = low, high
-        self.logarithmic = is_wide(low, high)
-
-    def __call__(self, value: float) -> str:
-        return Axis(self.low, self.high, is_logarithmic=self.logarithmic).percent(value)
 
 
 def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mapping[str, str]) -> Page:

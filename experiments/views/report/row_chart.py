@@ -4,10 +4,12 @@ Unlike the axis of `sweep_chart`, the rows have room for long names, and no line
 """
 
 from collections.abc import Sequence
+from functools import partial
 from math import ceil
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.report.axes import Axis
 from splitbrain.experiments.views.report.markup import Child, Markup, h
@@ -21,8 +23,16 @@ class ChartRow(NamedTuple):
 
     name: str
     dots: Sequence[Dot]
-    value: float | None  # as in the table of designs
+    value: float | None  # marked by a bar
     text: str  # of that value
+
+
+def median_row(metric: str, name: str, dots: Sequence[Dot]) -> ChartRow:
+    """The row whose value is the median of its dots. Its text has their range too."""
+    values = over_seeds((dot.value for dot in dots), (dot.is_bound for dot in dots))
+    if values is None:
+        return ChartRow(name, dots, None, "no value")
+    return ChartRow(name, dots, values.median, values.text(partial(precise_value, metric)))
 
 
 def row_chart(metric: str, rows: Sequence[ChartRow], *, label: str) -> Markup:

@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
-from splitbrain.experiments.measure.over_seeds import statistic_name
+from splitbrain.experiments.measure.over_seeds import bounded, statistic_name
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
@@ -25,9 +25,10 @@ from splitbrain.experiments.views.report.elements import note, remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.models_map import models_map
 from splitbrain.experiments.views.report.page import Section, collapsed, optional_section
+from splitbrain.experiments.views.report.row_chart import median_row, row_chart
 from splitbrain.experiments.views.report.setup_view import file_given
-from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.surfaces import drawn
+from splitbrain.experiments.views.report.sweep_chart import Dot
 from splitbrain.experiments.views.report.tradeoff_chart import tradeoff_section
 from splitbrain.experiments.views.report.users_view import is_judged
 from splitbrain.experiments.views.report.words import state_of, table, when, word
@@ -135,8 +136,7 @@ def measured(runs: Sequence[StoredRun]) -> list[Metrics]:
 
 def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
     """The values of each metric, a dot for each run."""
-    about = "A dot is a run, the tick is the median; each strip reaches from the smallest value to the largest, "
-    about += "unless they differ by less than matters."
+    about = "A dot is a run, and a cross one that did not pass. A bar marks the median."
     pictures = [
         h("figure", h("figcaption", h("h3", _title(name, columns))), distribution(columns, name))
         for name in metrics[:STRIPS]
@@ -145,14 +145,16 @@ def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
 
 
 def distribution(columns: Sequence[Runs], metric: str) -> Markup:
-    """A metric's values, a row for each variant; some run must have one."""
-    rows, bounds = {}, set()
-    for side in columns:
-        titles = [f"{run.origin.run}, seed {run.plan.seed}" for run in side.runs]
-        by_run = list(zip(titles, measured(side.runs), strict=True))
-        rows[side.name] = [(title, value_in(metric, metrics)) for title, metrics in by_run]
-        bounds |= {title for title, metrics in by_run if is_lower_bound(metric, metrics)}
-    return strip(metric, rows, bounds=bounds)
+    """A metric's values, a row for each variant."""
+    rows = [median_row(metric, name, [_dot(run, metric) for run in runs]) for name, runs in columns]
+    return row_chart(metric, rows, label=f"{title_of(metric)} of each run")
+
+
+def _dot(run: StoredRun, metric: str) -> Dot:
+    metrics = run.summary.metrics if run.summary else {}
+    value, is_bound = value_in(metric, metrics), is_lower_bound(metric, metrics)
+    title = f"{run.origin.run}, seed {run.plan.seed}: {bounded(precise_value(metric, value), is_bound=is_bound)}"
+    return Dot("", value, title, "", is_failed=not (run.summary and run.summary.ok), is_bound=is_bound)
 
 
 def _check(name: str, valid: bool | str) -> Markup:
