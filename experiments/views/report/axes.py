@@ -39,9 +39,9 @@ class Axis(NamedTuple):
         return f"{self.position(value):.2f}%"
 
 
-def category_axis(parts: int, *, start: float = 0, end: float = 100) -> Axis:
+def category_axis(parts: int) -> Axis:
     """An axis of so many equal parts, which maps an index to the middle of its part."""
-    return Axis(-0.5, parts - 0.5, start, end)
+    return Axis(-0.5, parts - 0.5)
 
 
 def is_wide(low: float, high: float) -> bool:
@@ -77,7 +77,7 @@ def logarithmic_ticks(low: float, high: float) -> list[float]:
     return [10.0**power for power in range(floor(log10(low)), ceil(log10(high)) + 1)]
 
 
-def grid_line(y: float, label: str, *, left: float = 0, right: float | str = "100%", cls: str = "grid-line") -> Markup:
-    """A horizontal line with its label on the left. Numbers are pixels. It needs the style sheet of reports."""
-    line = h("line", x1=left, x2=right, y1=y, y2=y, cls=cls)
-    return h("g", line, h("text", label, x=left - 8, y=round(y + 4, 1), text_anchor="end"))
+def grid_line(y: float, label: str) -> Markup:
+    """A horizontal line at `y` pixels, with its label on the left. It needs the style sheet of reports."""
+    line = h("line", x1=0, x2="100%", y1=y, y2=y, cls="grid-line")
+    return h("g", line, h("text", label, x=-8, y=round(y + 4, 1), text_anchor="end"))
