@@ -12,6 +12,7 @@ from splitbrain.experiments.results.harms.cells.user_names import short_region
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.timeline import STEPS, FaultSteps, LeaderSteps, Timeline
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.report.axes import round_width_ns
 from splitbrain.experiments.views.strips.marks import FINE, IDLE, keys_of
 
 if TYPE_CHECKING:
@@ -167,7 +168,7 @@ def _is_same_fault(fault: FaultSteps, other: FaultSteps) -> bool:
 def _axis(timeline: Timeline) -> str:
     """The time axis: `5 s       10 s      15 s`. Each time begins at its step; the last may end there instead."""
     length_ns = timeline.end_ns - timeline.begin_ns
-    gap_ns = _round_gap_ns(length_ns)
+    gap_ns = round_width_ns(length_ns, MOST_AXIS_GAPS)
     first_ns = (timeline.begin_ns + gap_ns - 1) // gap_ns * gap_ns  # rounded up to a multiple of the gap
     axis = ""
     for at_ns in range(first_ns, timeline.end_ns + 1, gap_ns):
@@ -176,16 +177,6 @@ def _axis(timeline: Timeline) -> str:
         if not axis or step > len(axis):  # a time that would touch the one before is left out
             axis = axis.ljust(step) + text
     return axis.ljust(STEPS)
-
-
-def _round_gap_ns(length_ns: int) -> int:
-    """The shortest gap of 1, 2 or 5 times a power of ten that does not crowd an axis of this length."""
-    power_ns = 1
-    while True:
-        for gap_ns in (power_ns, 2 * power_ns, 5 * power_ns):
-            if gap_ns * MOST_AXIS_GAPS >= length_ns:
-                return gap_ns
-        power_ns *= 10
 
 
 def _faults(timelines: Sequence[Timeline]) -> Iterator[Strip]:
