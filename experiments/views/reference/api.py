@@ -11,8 +11,8 @@ from importlib import import_module
 from inspect import cleandoc, getsource
 from typing import NamedTuple
 
-from splitbrain.experiments.views.reference.markup import fill_page, link, prose
-from splitbrain.experiments.views.reference.protocol_notes import errors_section, protocol_notes
+from splitbrain.actors.errors import ERRORS, SERVICE_ERROR_KINDS
+from splitbrain.experiments.views.reference.markup import fill_page, link, prose, table
 
 MODULES = ("splitbrain", *(f"splitbrain.{name}" for name in ("nodes", "faults", "checks", "servers", "strategies")))
 _NODES, _NODES_PAGE = "splitbrain.nodes", "appendix/nodes.md"
@@ -171,7 +171,17 @@ def api_md() -> str:
             parts.append(f"The appendix lists [its names]({_NODES_PAGE}): {_topic_links(module, _NODES_PAGE)}.")
         else:
             parts += _sections(module, "###")
-    return fill_page("api", modules=parts, errors=errors_section())
+    return fill_page("api", modules=parts, errors=_errors_table())
+
+
+def _errors_table() -> str:
+    """The errors that a `Reply` may carry."""
+    errors = ERRORS | {f"{kind}: TEXT": error for kind, error in SERVICE_ERROR_KINDS.items()}
+    rows = (
+        (f"`{name}`", error.meaning, f"`{error.outcome}`", "yes" if error.answered else "no")
+        for name, error in errors.items()
+    )
+    return table(("error", "meaning", "outcome", "counts as available"), rows)
 
 
 def nodes_md() -> str:
@@ -189,8 +199,6 @@ def _sections(module: str, heading: str) -> Iterator[str]:
     for title, names in topics(module).items():
         if names:
             yield f"{heading} {title}\n"
-        if title == "Protocols":
-            yield protocol_notes()
         repeated = []
         for defined in (definition(module, name) for name in names):
             home = _homes()[defined.node]
