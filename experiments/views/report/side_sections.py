@@ -141,7 +141,7 @@ def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
         h("figure", h("figcaption", h("h3", _title(name, columns))), distribution(columns, name))
         for name in metrics[:STRIPS]
     ]
-    return h("div", h("p", about, cls="lead"), h("div", pictures, cls="pictures"))
+    return h("div", h("p", about, cls="lead"), h("div", pictures, cls="small-charts wide"))
 
 
 def distribution(columns: Sequence[Runs], metric: str) -> Markup:
