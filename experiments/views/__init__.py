@@ -11,5 +11,6 @@ periods/    those of the table of periods
 overview/   what screens and pages show beside those tables
 strips/     charts over time, made of characters
 tables/     the rows and cells that tables share, and the layout of all tables in a terminal
+axes.py     the scales and the round ticks of all charts
 reference/  the texts of `splitbrain explain`, and the generator of the manual's reference
 """

@@ -4,8 +4,8 @@ from collections.abc import Collection, Mapping, Sequence
 
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.views.report import axes
-from splitbrain.experiments.views.report.axes import Axis, is_wide
+from splitbrain.experiments.views import axes
+from splitbrain.experiments.views.axes import Axis, is_wide
 from splitbrain.experiments.views.report.markup import Markup
 from splitbrain.experiments.views.report.row_chart import median_row, row_chart
 from splitbrain.experiments.views.report.sweep_chart import Dot

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.recording.answers import answered_in
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.text.file_endings import ending_warning
 from splitbrain.experiments.text.node_ranges import short_lists
-from splitbrain.experiments.views.report.axes import Axis, linear_ticks, round_step, round_width_ns
+from splitbrain.experiments.views.axes import Axis, linear_ticks, round_step, round_width_ns
 from splitbrain.experiments.views.report.lanes import lanes
 from splitbrain.experiments.views.report.markup import Markup, h
 

@@ -13,8 +13,8 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.text.amounts import PRECISE, time_text
+from splitbrain.experiments.views.axes import Axis
 from splitbrain.experiments.views.report import verdicts
-from splitbrain.experiments.views.report.axes import Axis
 from splitbrain.experiments.views.report.elements import caveat, folded, note, remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import collapsed

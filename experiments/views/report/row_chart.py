@@ -11,7 +11,7 @@ from typing import NamedTuple
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.views.report.axes import Axis
+from splitbrain.experiments.views.axes import Axis
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.sweep_chart import Dot, dot_mark, vertical_axis
 

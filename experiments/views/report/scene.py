@@ -20,7 +20,7 @@ from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store.source import Source, once_per_source
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.report.axes import round_width_ns
+from splitbrain.experiments.views.axes import round_width_ns
 from splitbrain.experiments.views.report.charts import harm_keys, key_entry
 from splitbrain.experiments.views.report.chronicle import chronicle, seconds_text
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture, sites_of

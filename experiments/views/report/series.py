@@ -8,7 +8,7 @@ import numpy as np
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.shares import Shares
 from splitbrain.experiments.results.store.source import Ints
-from splitbrain.experiments.views.report.axes import round_width_ns
+from splitbrain.experiments.views.axes import round_width_ns
 from splitbrain.experiments.views.report.harm_areas import areas_of, harmed_shares
 from splitbrain.experiments.views.report.harm_strips import Strips
 from splitbrain.experiments.views.report.waits import Waits, waits_of

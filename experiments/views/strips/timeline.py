@@ -12,7 +12,7 @@ from splitbrain.experiments.results.harms.cells.user_names import short_region
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.timeline import STEPS, FaultSteps, LeaderSteps, Timeline
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.report.axes import round_width_ns
+from splitbrain.experiments.views.axes import round_width_ns
 from splitbrain.experiments.views.strips.marks import FINE, IDLE, keys_of
 
 if TYPE_CHECKING:

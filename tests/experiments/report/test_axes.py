@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.views.report.axes import Axis, category_axis, linear_ticks, logarithmic_ticks
+from splitbrain.experiments.views.axes import Axis, category_axis, linear_ticks, logarithmic_ticks
 
 
 @pytest.mark.parametrize(

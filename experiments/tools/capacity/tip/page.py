@@ -12,8 +12,8 @@ from splitbrain.experiments.tools.capacity.tip.outcome import (
     is_round,
     longest_text,
 )
+from splitbrain.experiments.views.axes import Axis
 from splitbrain.experiments.views.report import verdicts
-from splitbrain.experiments.views.report.axes import Axis
 from splitbrain.experiments.views.report.charts import Key, key_entry
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import Page, Section

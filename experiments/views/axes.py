@@ -1,11 +1,9 @@
-"""The axes of the charts that Python draws: where a value lies, which values get a tick, and a tick's grid line."""
+"""The axes of the charts that Python draws: where a value lies, and which values get a tick."""
 
 from collections.abc import Iterator, Sequence
 from itertools import count
 from math import ceil, floor, log10
 from typing import NamedTuple
-
-from splitbrain.experiments.views.report.markup import Markup, h
 
 WIDE = 50  # values need a logarithmic axis if largest / smallest exceeds this
 MOST_STEPS = 5
@@ -75,9 +73,3 @@ def linear_ticks(low: float, high: float) -> list[float]:
 def logarithmic_ticks(low: float, high: float) -> list[float]:
     """The ascending powers of ten that span two positive values."""
     return [10.0**power for power in range(floor(log10(low)), ceil(log10(high)) + 1)]
-
-
-def grid_line(y: float, label: str) -> Markup:
-    """A horizontal line at `y` pixels, with its label on the left. It needs the style sheet of reports."""
-    line = h("line", x1=0, x2="100%", y1=y, y2=y, cls="grid-line")
-    return h("g", line, h("text", label, x=-8, y=round(y + 4, 1), text_anchor="end"))
