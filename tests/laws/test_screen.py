@@ -43,7 +43,7 @@ def runs_of(tmp_path_factory):
 
 def cells(variants, name):
     results = overview(variants)
-    rows = (*results.checks, *results.metrics, *results.reasons, *results.expectations)
+    rows = (*results.metrics, *results.reasons, *results.expectations)
     return {row.title: row.cells[results.variants.index(name)] for row in rows}
 
 

@@ -11,10 +11,10 @@ from statistics import median
 from typing import Literal, NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.metrics.estimate import Values
-from splitbrain.experiments.compare.words import claim_of
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Comparison, Reference
+from splitbrain.experiments.results.overview.expectations import claim_of
 
 LEAST_FACTOR = 2  # between the sides, in every seed
 LEAST_SHARE = 0.1  # of the ceiling, which the higher side's median must reach

@@ -9,7 +9,7 @@ user_rows.py      the overview's rows on answers, latencies and errors
 margins.py        the margin that stands beside a downtime
 check_results.py  a check's result, together with what the file expects of it
 broken.py         the checks and expectations that did not pass
-expectations.py   an expectation in words (measured.py: what it measured)
+expectations.py   what an expectation names, and its words (measured.py: what it measured)
 caveats.py        notes on what a metric leaves out
 formatting.py     the values of metrics, times and long lists as text
 fault_words.py    a fault's title (default_wording.py: that of a fault which declares none)

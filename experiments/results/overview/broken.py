@@ -14,10 +14,10 @@ from splitbrain.experiments.results.overview.check_results import (
     PASSED,
     UNKNOWN,
     check_results,
-    checker_of,
     other_expectations,
     result_word,
 )
+from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.measured import judged_by
 from splitbrain.experiments.results.store import Expected, Summary

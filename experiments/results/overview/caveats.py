@@ -21,7 +21,7 @@ RECOVERY_NOTE = "recovery counts the wait for a silent server"
 
 def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
     """Notes on the metrics that an expectation uses, given all metrics of the run."""
-    from splitbrain.experiments.results.overview.measured import references  # lazy: many runs expect nothing
+    from splitbrain.experiments.results.overview.expectations import references  # lazy: many runs expect nothing
 
     for metric in references(text):
         if metric.name not in METRICS:

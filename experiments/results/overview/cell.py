@@ -6,8 +6,8 @@ from typing import Literal, NamedTuple, TypeAlias
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 
-Mark: TypeAlias = Literal["", "ok", "bad", "expected", "unsure", "better", "worse", "probably better", "probably worse"]
-"""The result of a check or an expectation, or how a side differs from the baseline."""
+Mark: TypeAlias = Literal["", "ok", "bad", "unsure", "better", "worse", "probably better", "probably worse"]
+"""The result of an expectation, or how a side differs from the baseline."""
 
 
 class VariantCell(NamedTuple):
@@ -16,7 +16,7 @@ class VariantCell(NamedTuple):
     value: str  # `> 2.3 s`, `failed in 3 of 8`
     range: str = ""  # over the seeds: `1.9 to 2.8`
     mark: Mark = ""
-    note: str = ""  # `in eu-west-1`, `as expected`
+    note: str = ""  # `in eu-west-1`
 
     @property
     def parts(self) -> list[str]:
@@ -29,13 +29,10 @@ class VariantCell(NamedTuple):
         return " ".join(self.parts)
 
 
-NOT_CHECKED = VariantCell("not checked")
-
-
 class Row(NamedTuple):
     """A result with a cell for each variant."""
 
-    name: str  # of a check or an expectation; of a metric, with its labels; or empty
+    name: str  # of an expectation; of a metric, with its labels; or empty
     title: str
     cells: tuple[VariantCell, ...]
 

@@ -1,11 +1,10 @@
 """The result of each check and expectation of a run, in the words of a test runner: passed, failed or unknown."""
 
-from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.store import Expected
 from splitbrain.experiments.text.plurals import counted
 
@@ -37,14 +36,6 @@ def checked_text(name: str, verdict: Verdict) -> str:
     return f"{verdict.checked:,} checked"
 
 
-def checker_of(text: str) -> str | None:
-    """The checker that an expectation names, if it names one."""
-    try:
-        return expect.parse(text).checker
-    except ValueError:  # written in another release's grammar
-        return None
-
-
 def check_results(verdicts: Mapping[str, Verdict], expected: Sequence[Expected], *, ok: bool) -> list[CheckResult]:
     """A result for each verdict. An expectation such as `linearizable is invalid` is part of its check's result.
 
@@ -72,10 +63,27 @@ def other_expectations(verdicts: Mapping[str, Verdict], expected: Sequence[Expec
     return [line for line in expected if checker_of(line.text) not in verdicts]
 
 
+def worst_result(results: Collection[str]) -> str:
+    """Of a check or an expectation in some runs, whatever the file expects: failed, unknown or passed."""
+    return _notable(results)[0]
+
+
+def _notable(results: Collection[str]) -> list[str]:
+    """Those that are worth stating, the worst first. A pass is, only if there is nothing else."""
+    return [result for result in (FAILED, UNKNOWN) if result in results] or [PASSED]
+
+
+def result_counts(results: Sequence[str]) -> list[str]:
+    """`failed in 3 of 8` and `unknown in 1 of 8`, or else `passed in 8 of 8`. A single run has only its word."""
+    if len(results) == 1:
+        return list(results)
+    return [f"{result} in {results.count(result)} of {len(results)}" for result in _notable(results)]
+
+
 def verdict_words(value: Any) -> str:
     """The stored value of an expectation about a check, one verdict or a list of them: "failed in 4 of 10 runs"."""
     if not isinstance(value, list):
         return _OF_VERDICT.get(value, UNKNOWN)
-    counts = Counter(map(verdict_words, value))
-    shown = [result for result in (FAILED, UNKNOWN) if counts[result]] or [PASSED]
-    return ", ".join(f"{result} in {counts[result]} of {counted(len(value), 'run')}" for result in shown)
+    results = list(map(verdict_words, value))
+    runs = counted(len(results), "run")
+    return ", ".join(f"{result} in {results.count(result)} of {runs}" for result in _notable(results))

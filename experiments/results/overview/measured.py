@@ -13,7 +13,8 @@ from splitbrain.experiments.measure.metrics import METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded
-from splitbrain.experiments.results.overview.check_results import checker_of, verdict_words
+from splitbrain.experiments.results.overview.check_results import verdict_words
+from splitbrain.experiments.results.overview.expectations import checker_of, claim_of, references
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import key_metrics, value_in
 from splitbrain.experiments.results.store import Expected
@@ -27,10 +28,7 @@ def value_words(line: Expected) -> str:
         return "no value"
     if checker_of(line.text):
         return verdict_words(line.value)
-    try:
-        claim = expect.parse(line.text).claim
-    except ValueError:  # written in another release's grammar
-        claim = None
+    claim = claim_of(line.text)
     if not isinstance(claim, expect.Comparison):
         return _side_words(line.value, partial(number_text, digits=PRECISE))
     left = _side_words(line.value, partial(_amount_text, claim.left, claim.right))
@@ -78,14 +76,6 @@ def _judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
         return f"{checker} {value_text}"
     is_bound = only_metric is not None and is_lower_bound(only_metric.name + only_metric.labels, metrics)
     return f"measured {bounded(value_text, is_bound=is_bound)}"
-
-
-def references(text: str) -> list[Any]:
-    """The metrics that an expectation names; none if it is written in another release's grammar."""
-    try:
-        return list(expect.parse(text).references)
-    except ValueError:
-        return []
 
 
 def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]:

@@ -1,7 +1,7 @@
-"""The few results with which the terminal and the pages begin: the verdict, the checks and some metrics by variant."""
+"""The results with which the terminal and the pages begin: the verdict, and metrics and expectations by variant."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import chain
 from typing import NamedTuple
@@ -17,19 +17,19 @@ from splitbrain.experiments.measure.over_seeds import statistic_name
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.lost_clients import loss_text
 from splitbrain.experiments.results.overview.broken import all_broken
-from splitbrain.experiments.results.overview.cell import NOT_CHECKED, Mark, Row, VariantCell
+from splitbrain.experiments.results.overview.cell import Mark, Row, VariantCell
 from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
     PASSED,
-    UNEXPECTED_PASS,
     UNKNOWN,
     check_results,
     other_expectations,
+    result_counts,
     result_word,
+    worst_result,
 )
-from splitbrain.experiments.results.overview.expectations import expectation_words
-from splitbrain.experiments.results.overview.measured import references
+from splitbrain.experiments.results.overview.expectations import expectation_words, references
 from splitbrain.experiments.results.overview.readings import (
     ANSWERED,
     DOWNTIME,
@@ -45,18 +45,10 @@ from splitbrain.experiments.results.overview.readings import (
 )
 from splitbrain.experiments.results.overview.user_rows import Columns, detailed_rows, reason_rows
 from splitbrain.experiments.results.store import Summary
-from splitbrain.experiments.text.plurals import counted
 
 TWO_LEADERS = "leader_overlap_ms"
-MOST_CHECKS = 3  # with more, those that always passed share a row
 MOST_NAMED = 10  # metrics that a file names
-_MARKS: dict[str, Mark] = {
-    FAILED: "bad",
-    UNEXPECTED_PASS: "bad",
-    UNKNOWN: "unsure",
-    EXPECTED_FAILURE: "expected",
-    PASSED: "ok",
-}  # the worst first
+_MARKS: dict[str, Mark] = {FAILED: "bad", UNKNOWN: "unsure", PASSED: "ok"}
 
 
 class Overview(NamedTuple):
@@ -69,7 +61,6 @@ class Overview(NamedTuple):
     ok: bool
     statistic: str  # what the cells of metrics show; empty with one run for each variant
     variants: tuple[str, ...]
-    checks: tuple[Row, ...]
     metrics: tuple[Row, ...]  # what users saw, then what the file names
     expectations: tuple[Row, ...]  # of single runs, titled in words
     reasons: tuple[Row, ...]  # the requests that were refused or failed, by reason
@@ -102,7 +93,6 @@ def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_
         ok=is_group_ok and sum(summary.ok for summary in summaries) == total,
         statistic=statistic_name(max(map(len, variants.values()), default=0)),
         variants=tuple(variants),
-        checks=tuple(_check_rows(columns)),
         metrics=tuple(_metric_rows(plans, columns, [*named[:MOST_NAMED], *user_defined[:MOST_NAMED]])),
         expectations=tuple(_expectation_rows(columns)),
         reasons=tuple(reason_rows(columns)),
@@ -212,63 +202,10 @@ def _is_undecided(run: Summary) -> bool:
     return bool(reasons) and all(broken.outcome == UNKNOWN and broken.name in run.verdicts for broken in reasons)
 
 
-def _check_rows(columns: Columns) -> list[Row]:
-    """A row for each check. Of many checks, those that passed in all runs share one: `4 other checks`."""
-    rows = []
-    for name, cells in _result_cells(columns, results_by_check).items():
-        rows.append(Row(name, name, tuple(cell if cell.value else NOT_CHECKED for cell in cells)))
-    passed_rows = [row for row in rows if all(cell.mark == "ok" for cell in row.cells)]
-    if len(rows) <= MOST_CHECKS or not passed_rows:
-        return rows
-    shared_cells = passed_rows[0].cells
-    separate_rows = [row for row in rows if row.cells != shared_cells]
-    shared_count = len(rows) - len(separate_rows)
-    if shared_count < 2:
-        return rows
-    title = counted(shared_count, "other check" if separate_rows else "check")
-    return [*separate_rows, Row("", title, shared_cells)]
-
-
-def _result_cells(columns: Columns, results_of: Callable[[Summary], Mapping[str, str]]) -> dict[str, list[VariantCell]]:
-    """For each check or expectation that `results_of` gives for any run, its cell in each variant."""
-    results_by_variant = [list(map(results_of, summaries)) for summaries in columns]
-    names = dict.fromkeys(name for results in chain.from_iterable(results_by_variant) for name in results)
-    cells: dict[str, list[VariantCell]] = {name: [] for name in names}
-    for results_by_run in results_by_variant:
-        for name in names:
-            cells[name].append(_check_cell([results.get(name) for results in results_by_run]))
-    return cells
-
-
 def results_by_check(run: Summary) -> dict[str, str]:
     """The result of each check. A run that ended early has not passed one."""
     results = check_results(run.verdicts, run.expect, ok=run.ok)
     return {name: UNKNOWN if result == PASSED and run.state != "complete" else result for name, result, _ in results}
-
-
-def _check_cell(results: Sequence[str | None]) -> VariantCell:
-    """A check in the runs of a variant: `passed in 8`, `failed in 3 of 8, as expected`.
-
-    Args:
-        results: one for each run; None if that run lacks the check.
-    """
-    counts = Counter(results)
-    worst_first = [result for result in _MARKS if counts[result]]
-    if not worst_first:
-        return VariantCell("")
-    not_passed = [result for result in worst_first if result != PASSED]
-    texts = [_result_text(result, counts[result], len(results)) for result in not_passed or [PASSED]]
-    return VariantCell(", ".join(texts), mark=_MARKS[worst_first[0]])
-
-
-def _result_text(result: str, count: int, run_count: int) -> str:
-    if run_count == 1:
-        in_runs = ""
-    elif count == run_count:
-        in_runs = f" in {count}"
-    else:
-        in_runs = f" in {count} of {run_count}"
-    return f"{FAILED}{in_runs}, as expected" if result == EXPECTED_FAILURE else f"{result}{in_runs}"
 
 
 def named_metrics(plans: Iterable[Plan]) -> list[str]:
@@ -319,9 +256,22 @@ def _metric_rows(plans: Sequence[Plan], columns: Columns, named: Sequence[str]) 
 
 def _expectation_rows(columns: Columns) -> Iterator[Row]:
     """The expectations of single runs, except those that are part of a check's result."""
-    for text, cells in _result_cells(columns, _results_by_expectation).items():
+    results_by_variant = [expectation_results(summaries) for summaries in columns]
+    for text in dict.fromkeys(chain.from_iterable(results_by_variant)):
+        cells = (_expectation_cell(results.get(text, ())) for results in results_by_variant)
         yield Row(text, expectation_words(text), tuple(cells))
 
 
-def _results_by_expectation(run: Summary) -> dict[str, str]:
-    return {line.text: result_word(line.holds) for line in other_expectations(run.verdicts, run.expect)}
+def expectation_results(summaries: Iterable[Summary]) -> dict[str, list[str]]:
+    """For each expectation that is not part of a check's result, its result in each run that has it."""
+    results: dict[str, list[str]] = {}
+    for summary in summaries:
+        for line in other_expectations(summary.verdicts, summary.expect):
+            results.setdefault(line.text, []).append(result_word(line.holds))
+    return results
+
+
+def _expectation_cell(results: Sequence[str]) -> VariantCell:
+    if not results:
+        return VariantCell("")
+    return VariantCell(", ".join(result_counts(results)), mark=_MARKS[worst_result(results)])

@@ -4,11 +4,12 @@ from msgspec.structs import astuple
 
 from splitbrain.chaos.words import share_words
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.measure.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
+from splitbrain.experiments.measure.expect.grammar import UNITS, Number, Reference, VerdictIs
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.judge.claims import JudgedClaim, Kind, Measured, Word
 from splitbrain.experiments.results.overview.check_results import result_word
+from splitbrain.experiments.results.overview.expectations import expression_text, share_suffix
 from splitbrain.experiments.results.overview.formatting import precise_value
 
 KINDS: dict[Kind, str] = {
@@ -96,26 +97,17 @@ def _condition_in(expectation: str) -> str:
     if isinstance(line.claim, VerdictIs):
         return ""
     names = dict(zip(dict.fromkeys(line.references), ORDINALS, strict=False))
-    left, right = _written(line.claim.left, names), _written(line.claim.right, names)
+
+    def term_text(term: Number | Reference) -> str:
+        if isinstance(term, Reference):
+            return names.get(term, term.name)
+        unit_size, _ = UNITS[term.unit]
+        return f"{term.value / unit_size:.12g}{term.unit}"
+
+    left, right = expression_text(line.claim.left, term_text), expression_text(line.claim.right, term_text)
     is_bound = isinstance(line.claim.left, Reference) and isinstance(line.claim.right, Number)
     text = BOUNDS[line.claim.operator].format(right) if is_bound else f"{left} {line.claim.operator} {right}"
-    if line.share is None:
-        return text
-    return f"{text} in {share_words(line.share)} of runs" if line.share else f"{text} in some run"
-
-
-def _written(expression: Expression, names: dict[Reference, str]) -> str:
-    """Format an expression, with `names` substituted for its metrics."""
-    if isinstance(expression, Number):
-        unit_size, _ = UNITS[expression.unit]
-        return f"{expression.value / unit_size:.12g}{expression.unit}"
-    if isinstance(expression, Reference):
-        return names.get(expression, expression.name)
-    left, right = (
-        f"({_written(side, names)})" if isinstance(side, Arithmetic) else _written(side, names)
-        for side in (expression.left, expression.right)
-    )
-    return f"{left} {expression.operator} {right}"
+    return text + share_suffix(line)
 
 
 def notes(claim: JudgedClaim) -> list[str]:

@@ -6,8 +6,8 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.define.plan import Plan, plain_text
 from splitbrain.experiments.measure import expect
+from splitbrain.experiments.results.overview.expectations import references
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.results.overview.measured import references
 from splitbrain.experiments.results.overview.readings import Metrics, metric_text
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.lag import exact_metrics

@@ -16,14 +16,13 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report import overlay
 from splitbrain.experiments.views.report.commands import run_commands
 from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
-from splitbrain.experiments.views.report.first_screen import example_of
 from splitbrain.experiments.views.report.harm_strips import users_of
 from splitbrain.experiments.views.report.markup import Markup
 from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.report.scene import scene_of, scene_with, with_picture
 from splitbrain.experiments.views.report.survival_page import survival_page
-from splitbrain.experiments.views.report.tally import check_tallies, has_failed_check
+from splitbrain.experiments.views.report.tally import failure_examples, has_failed_check, is_ok
 
 MOST_RUNS = 50  # that are drawn over time and get their own page
 MOST_BYTES = 8_000_000  # of those pages together
@@ -83,13 +82,13 @@ def by_interest(sides: Sequence[Runs]) -> list[StoredRun]:
     answer names come first. Then the matrix points take turns, each with its failed seeds first.
     """
     runs = list({run.path: run for side in sides for run in side.runs}.values())
-    examples = {example_of(tally).origin.run for tally in check_tallies(runs).values() if tally.failed}
+    examples = {run.origin.run for run in failure_examples(runs).values()}
     cases: dict[tuple[str, int], list[StoredRun]] = {}
     for run in runs:
         cases.setdefault((matrix_label(run.plan.matrix), run.plan.seed), []).append(run)
 
     def interest(run: StoredRun) -> tuple[bool, bool, bool]:
-        return run.origin.run in examples, has_failed_check(run), run.summary is None or not run.summary.ok
+        return run.origin.run in examples, has_failed_check(run), not is_ok(run)
 
     turns, order = Counter[str](), {}
     for point, seed in sorted(cases, key=lambda case: max(map(interest, cases[case])), reverse=True):

@@ -95,10 +95,11 @@ def sides_page(sides: Sequence[Runs], drawn: Drawn, options: PageOptions) -> Pag
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     state = state_of(results, outcome, first_screen.judged_runs(columns).values())
     against = changes.sides_text(comparison) if comparison else None
+    has_checks = any(run.summary and run.summary.verdicts for run in runs)
     failures = first_screen.failures(columns, drawn.pages)
     head = h(
         "header",
-        first_screen.heading(title, [against, results.facts, None if results.checks else "no checks", state], runs),
+        first_screen.heading(title, [against, results.facts, None if has_checks else "no checks", state], runs),
         answer_of(results, comparison, outcome, drawn.pages, failures=failures if has_many else None),
         None if has_many else failures,
         map(caveat, (*caveats_of(columns, comparison), *left_out, *drawn.notes)),

@@ -6,6 +6,7 @@ from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
+from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, worst_result
 from splitbrain.experiments.results.overview.results import Overview, overview
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
@@ -17,14 +18,13 @@ from splitbrain.experiments.views.report.elements import folded
 from splitbrain.experiments.views.report.group_outcome import group_outcome
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import collapsed
-from splitbrain.experiments.views.report.tally import Tally, check_tallies, expectation_tallies
-from splitbrain.experiments.views.report.words import SIGNS, table
+from splitbrain.experiments.views.report.tally import failure_examples, is_ok, tallies
+from splitbrain.experiments.views.report.words import SIGNS, signed, table
 
 MOST_BESIDE = 3  # sides whose two tables fit beside each other
 MOST_COLUMNS = 6  # with more sides, each gets a row if that makes fewer columns
 MOST_EXPECTATIONS = 4  # with more, those that passed are only under Checks
 MOST_UNMET = 2  # expectations; the others are collapsed, which a failed check never is
-_SIGNS = {"ok": SIGNS["ok"], "bad": SIGNS["bad"], "expected": SIGNS["bad"], "unsure": SIGNS["unsure"]}
 
 
 def overview_of(columns: Sequence[Runs], *, is_group_ok: bool = True) -> Overview:
@@ -64,8 +64,8 @@ def asked_for(results: Overview) -> Markup | None:
 
 
 def figures(results: Overview, users: Child) -> Markup:
-    """The checks and the usual metrics, and the table of users, collapsed."""
-    rows = (*results.checks, *results.metrics, *results.reasons)
+    """The usual metrics and the table of users, collapsed."""
+    rows = (*results.metrics, *results.reasons)
     overall = h("div", _table(results, rows), id="overview") if rows else None
     cls = "results beside" if len(results.variants) <= MOST_BESIDE else "results"
     return collapsed("figures", "Availability, latency and errors", h("div", overall, users, cls=cls))
@@ -81,9 +81,8 @@ def _table(results: Overview, rows: Sequence[Row]) -> Markup:
 
 
 def _cell(cell: VariantCell) -> Markup:
-    if cell.mark:
-        style = "unsure" if cell.mark == "expected" else cell.mark
-        return h("span", h("span", _SIGNS[cell.mark], aria_hidden="true"), cell.text, cls=f"word {style}")
+    if cell.mark in SIGNS:
+        return signed(cell.mark, cell.text)
     return h("span", h("span", cell.value, cls="still"), [(" ", h("small", part)) for part in cell.parts[1:]])
 
 
@@ -103,36 +102,25 @@ def failures(columns: Sequence[Runs], pages: Mapping[str, str], *, is_whole_page
 
 
 def _unmet(columns: Sequence[Runs]) -> Iterator[Markup]:
-    by_column = {name: expectation_tallies(runs) for name, runs in columns}
-    for text, tally in expectation_tallies(run for _, runs in columns for run in runs).items():
-        if tally.valid is True:
+    names = {run.path: name for name, runs in columns for run in runs}
+    for text, tally in tallies((run for _, runs in columns for run in runs), of_checks=False).items():
+        if (worst := worst_result([result for _, result in tally])) == PASSED:
             continue
-        own = {name: tallies[text] for name, tallies in by_column.items() if text in tallies}
-        names = some(name for name, of_column in own.items() if of_column.valid == tally.valid)
-        share = f" in {len(tally.failed or tally.unknown)} of {counted(tally.total, 'run')}"
-        result = ("failed" if tally.failed else "is unknown") + share + (f" ({names})" if len(columns) > 1 else "")
-        yield h("p", "The expectation ", h("code", text), f" {result}.", cls="unmet")
+        sides = [names[run.path] for run, result in tally if result == worst]
+        outcome = f"{'failed' if worst == FAILED else 'is unknown'} in {len(sides)} of {counted(len(tally), 'run')}"
+        where = f" ({some(dict.fromkeys(sides))})" if len(columns) > 1 else ""
+        yield h("p", "The expectation ", h("code", text), f" {outcome}{where}.", cls="unmet")
 
 
 def _anomalies(columns: Sequence[Runs], pages: Mapping[str, str]) -> Iterator[Markup]:
     """One for each check, those of runs that are not ok first. It is expanded if it is the first such, or alone."""
     names = {run.path: name for name, runs in columns for run in runs}
-    tallies = check_tallies(run for _, runs in columns for run in runs).values()
-    examples = [(example_of(tally), tally.name) for tally in tallies if tally.failed]
-    for index, (run, check) in enumerate(sorted(examples, key=lambda example: _is_ok(example[0]))):
+    examples = failure_examples(run for _, runs in columns for run in runs)
+    for index, (check, run) in enumerate(examples.items()):
         title, *steps = anomaly_lines(run, check)
         side = h("b", f"{names[run.path]}: ") if len(columns) > 1 else None
         address = pages.get(run.origin.run)
         link = h("a", f"run {run.origin.run}, seed {run.plan.seed}", href=address) if address else None
         body = h("pre", "\n".join(steps)) if steps else None
-        is_open = not index and (len(names) == 1 or not _is_ok(run))
+        is_open = not index and (len(names) == 1 or not is_ok(run))
         yield folded((side, title, " ", link), body, open=is_open, cls="anomaly")
-
-
-def example_of(tally: Tally) -> StoredRun:
-    """The run whose anomaly is shown: the first that is not ok, or else the first that failed."""
-    return min(tally.failed, key=_is_ok)
-
-
-def _is_ok(run: StoredRun) -> bool:
-    return run.summary is not None and run.summary.ok

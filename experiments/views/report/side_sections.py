@@ -11,6 +11,7 @@ from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.measure.over_seeds import bounded, statistic_name
+from splitbrain.experiments.results.overview.check_results import result_word
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
@@ -31,7 +32,7 @@ from splitbrain.experiments.views.report.surfaces import drawn
 from splitbrain.experiments.views.report.sweep_chart import Dot
 from splitbrain.experiments.views.report.tradeoff_chart import tradeoff_section
 from splitbrain.experiments.views.report.users_view import is_judged
-from splitbrain.experiments.views.report.words import state_of, table, when, word
+from splitbrain.experiments.views.report.words import signed, state_of, table, when, word
 
 RUNS_SHOWN = 2_000
 STRIPS = 10  # the maximum number of distributions that are drawn
@@ -159,9 +160,9 @@ def _dot(run: StoredRun, metric: str) -> Dot:
 
 def _check(name: str, valid: bool | str) -> Markup:
     """A check's name with a symbol for its verdict, which a tooltip and screen readers spell out."""
-    verdict = {"ok": "passed", "bad": "failed", "unsure": "unknown"}[state_of(valid)]
+    verdict = result_word(valid)
     spoken = h("span", f" {verdict}", cls="visually-hidden")
-    return h("span", word(valid, yes=name, no=name, unknown=name), spoken, title=verdict)
+    return h("span", signed(state_of(valid), name), spoken, title=verdict)
 
 
 def run_link(run: str, pages: Mapping[str, str]) -> Markup:

@@ -1,58 +1,43 @@
-"""Counts how each check ended in several runs."""
+"""How each check and expectation ended in several runs, with the runs."""
 
 from collections.abc import Iterable
-from typing import NamedTuple
 
-from splitbrain.experiments.results.overview.check_results import other_expectations
+from splitbrain.experiments.results.overview.check_results import other_expectations, result_word
 from splitbrain.experiments.results.store import StoredRun
 
 
-class Tally(NamedTuple):
-    """The finished runs that have a check or an expectation, by its result."""
+def tallies(runs: Iterable[StoredRun], *, of_checks: bool) -> dict[str, list[tuple[StoredRun, str]]]:
+    """For each check, or else each expectation that is not about a check: the runs that have it, with its result.
 
-    name: str
-    failed: list[StoredRun]
-    unknown: list[StoredRun]
-    passed: list[StoredRun]
-
-    @property
-    def total(self) -> int:
-        return len(self.failed) + len(self.unknown) + len(self.passed)
-
-    @property
-    def valid(self) -> bool | str:
-        """False if it failed in any run, true if it passed in all."""
-        return False if self.failed else "unknown" if self.unknown else True
-
-
-def check_tallies(runs: Iterable[StoredRun]) -> dict[str, Tally]:
-    """A tally for each check, whatever the file expects of it."""
-    return _tallies(
-        (name, verdict.valid, run)
-        for run in runs
-        if run.summary is not None
-        for name, verdict in run.summary.verdicts.items()
-    )
+    A check's result ignores what the file expects of it. A run that did not finish counts only where it failed: what
+    it passed so far says little.
+    """
+    by_name: dict[str, list[tuple[StoredRun, str]]] = {}
+    for run in runs:
+        if (summary := run.summary) is None:
+            continue
+        if of_checks:
+            outcomes = {name: verdict.valid for name, verdict in summary.verdicts.items()}
+        else:
+            outcomes = {line.text: line.holds for line in other_expectations(summary.verdicts, summary.expect)}
+        for name, outcome in outcomes.items():
+            if outcome is False or run.state == "complete":
+                by_name.setdefault(name, []).append((run, result_word(outcome)))
+    return by_name
 
 
-def expectation_tallies(runs: Iterable[StoredRun]) -> dict[str, Tally]:
-    """A tally for each expectation of a single run that is not about a check."""
-    return _tallies(
-        (line.text, line.holds, run)
-        for run in runs
-        if run.summary is not None
-        for line in other_expectations(run.summary.verdicts, run.summary.expect)
-    )
+def failure_examples(runs: Iterable[StoredRun]) -> dict[str, StoredRun]:
+    """For each check that failed, the run whose anomaly is shown. Runs that are not ok come first."""
+    examples: dict[str, StoredRun] = {}
+    for run in sorted(runs, key=is_ok):
+        for name, verdict in run.summary.verdicts.items() if run.summary else ():
+            if verdict.valid is False:
+                examples.setdefault(name, run)
+    return examples
 
 
-def _tallies(results: Iterable[tuple[str, bool | str, StoredRun]]) -> dict[str, Tally]:
-    """A run that did not finish counts only where it failed: what it passed so far says little."""
-    tallies: dict[str, Tally] = {}
-    for name, valid, run in results:
-        if valid is False or run.state == "complete":
-            tally = tallies.setdefault(name, Tally(name, [], [], []))
-            (tally.failed if valid is False else tally.passed if valid is True else tally.unknown).append(run)
-    return tallies
+def is_ok(run: StoredRun) -> bool:
+    return run.summary is not None and run.summary.ok
 
 
 def has_failed_check(run: StoredRun) -> bool:

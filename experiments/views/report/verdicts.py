@@ -10,8 +10,9 @@ from splitbrain.experiments.results.judge import named_checkers
 from splitbrain.experiments.results.judge.lost_clients import loss_text
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.caveats import caveats, of_missing_values
-from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, checked_text, checker_of
-from splitbrain.experiments.results.overview.measured import references, value_words
+from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, checked_text
+from splitbrain.experiments.results.overview.expectations import checker_of, references
+from splitbrain.experiments.results.overview.measured import value_words
 from splitbrain.experiments.results.store import Expected, StoredRun, Summary
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted

@@ -4,12 +4,14 @@ import time
 from collections.abc import Sequence
 from typing import Literal
 
+from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, UNKNOWN
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.report.elements import scrollable
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 
 State = Literal["ok", "bad", "unsure"]
 SIGNS: dict[State, str] = {"ok": "✓", "bad": "✕", "unsure": "?"}
+STATES: dict[str, State] = {PASSED: "ok", FAILED: "bad", UNKNOWN: "unsure"}  # by the result of a check
 
 
 def state_of(value: bool | str | None) -> State:
@@ -20,7 +22,11 @@ def state_of(value: bool | str | None) -> State:
 def word(value: bool | str | None, *, yes: str = "passed", no: str = "failed", unknown: str = "unknown") -> Markup:
     """A verdict in one word, with a sign beside it: never by colour alone."""
     state = state_of(value)
-    text = {"ok": yes, "bad": no, "unsure": unknown}[state]
+    return signed(state, {"ok": yes, "bad": no, "unsure": unknown}[state])
+
+
+def signed(state: State, text: str) -> Markup:
+    """A text in the colour of a state, after its sign."""
     return h("span", h("span", SIGNS[state], aria_hidden="true"), " ", text, cls=f"word {state}")
 
 

@@ -19,7 +19,8 @@ from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, broken_lines, untested_in
 from splitbrain.experiments.results.overview.caveats import of_missing_values
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
-from splitbrain.experiments.results.overview.check_results import PASSED, check_results, checker_of
+from splitbrain.experiments.results.overview.check_results import PASSED, check_results
+from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named

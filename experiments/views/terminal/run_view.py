@@ -39,9 +39,10 @@ from splitbrain.experiments.results.overview.check_results import (
     other_expectations,
     result_word,
 )
+from splitbrain.experiments.results.overview.expectations import references
 from splitbrain.experiments.results.overview.formatting import precise_time, precise_value, recovery_text, seconds
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.measured import judged_by, references
+from splitbrain.experiments.results.overview.measured import judged_by
 from splitbrain.experiments.results.overview.readings import (
     DOWNTIME,
     OUTAGE,

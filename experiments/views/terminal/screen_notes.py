@@ -22,9 +22,8 @@ from splitbrain.experiments.results.overview.check_results import (
     UNKNOWN,
     check_results,
 )
-from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.expectations import expectation_words, references
 from splitbrain.experiments.results.overview.formatting import first_few
-from splitbrain.experiments.results.overview.measured import references
 from splitbrain.experiments.results.overview.results import Overview, named_metrics
 from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.text.node_ranges import short_lists
