@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from splitbrain.experiments.compare.answer.finding import Quote
 from splitbrain.experiments.compare.answer.findings import is_shown_as_range, metric_texts
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, item_harm_of
@@ -29,33 +30,21 @@ VERBS: Mapping[Slot, str] = {"failed": "fails", "refused": "refuses"}
 ITEM_VERBS = {"lost": "loses", "doubled": "doubles", "overwritten": "overwrites"}
 
 
-class Contrast(NamedTuple):
-    """One figure of the baseline and of a side."""
-
-    clause: str  # what the side does: `fails 53 requests, not 2`
-    title: str  # of the figure: `failed requests`
-    baseline_text: str  # `2`
-    side_text: str  # `53`
-    baseline_harm: float  # the figure as a number; the higher, the worse
-    side_harm: float
-    is_in_table: bool = False  # as in `Quote`
-
-
 class _Outage(NamedTuple):
     length_ms: float = 0
     length: str = NONE  # `at least 2 s`
     whom: str = ""  # `in eu`; empty for everyone
 
 
-def request_counts(slot: Slot, baseline: int, side: int) -> Contrast | None:
+def request_counts(slot: Slot, baseline: int, side: int) -> Quote | None:
     """The failed or the refused requests of clients: `fails 53 requests, not 2`."""
     if abs(side - baseline) < words.FEW:
         return None
     clause = f"{VERBS[slot]} {counted(side, 'request')}, not {baseline:,}"
-    return Contrast(clause, f"{slot} requests", f"{baseline:,}", f"{side:,}", baseline, side)
+    return Quote(clause, f"{slot} requests", f"{baseline:,}", f"{side:,}", baseline, side)
 
 
-def longest_outages(baseline: Totals, side: Totals) -> Contrast | None:
+def longest_outages(baseline: Totals, side: Totals) -> Quote | None:
     """The longest time without answers: `gives no answers in eu for 3 s, not 6 s`.
 
     It can be compared if the same users have it on both sides, or if one side has none and no failures either.
@@ -70,7 +59,7 @@ def longest_outages(baseline: Totals, side: Totals) -> Contrast | None:
     else:
         return None
     title = words.spaced("longest without answers", before.whom or after.whom)
-    return Contrast(clause, title, before.length, after.length, before.length_ms, after.length_ms)
+    return Quote(clause, title, before.length, after.length, before.length_ms, after.length_ms)
 
 
 def _longest_outage(totals: Totals) -> _Outage:
@@ -81,17 +70,17 @@ def _longest_outage(totals: Totals) -> _Outage:
     return _Outage(time.whole_ms, length, whom=words.whom(time.users, totals.users).as_receivers)
 
 
-def median_latencies(part: Comparison, letter: str) -> Contrast | None:
+def median_latencies(part: Comparison, letter: str) -> Quote | None:
     """The metric `latency p50`, which has a row below every table of periods."""
     row = next((row for row in part.metrics if row.name == measures.MEDIAN.metric and row.of == letter), None)
     if row is None or not row.a or not row.b or is_shown_as_range(row):
         return None
     texts = metric_texts(part, row)
     clause = f"has a median latency of {texts[letter]}, not {texts[BASELINE]}"
-    return Contrast(clause, "latency p50", texts[BASELINE], texts[letter], row.a, row.b, is_in_table=not part.scenario)
+    return Quote(clause, "latency p50", texts[BASELINE], texts[letter], row.a, row.b, is_in_table=not part.scenario)
 
 
-def item_counts(item_harm: ItemHarm, baseline: DesignCell, side: DesignCell) -> Contrast | None:
+def item_counts(item_harm: ItemHarm, baseline: DesignCell, side: DesignCell) -> Quote | None:
     """The number of lost or doubled items of one kind, if both sides know it: `loses at least 7 writes, not 0`."""
     baseline_phrases = [phrase for phrase in baseline.topics if item_harm_of(phrase.harm) == item_harm]
     side_phrases = [phrase for phrase in side.topics if item_harm_of(phrase.harm) == item_harm]
@@ -106,7 +95,7 @@ def item_counts(item_harm: ItemHarm, baseline: DesignCell, side: DesignCell) -> 
     clause = f"{ITEM_VERBS[item_harm.fate]} {side_items}, not {baseline_text}"
     if item_harm.fate == "lost" and not side_count and any(map(hides_losses, side.runs)):
         clause = f"shows no lost {noun}, against {baseline_text}"
-    return Contrast(clause, f"{item_harm.fate} {item_harm.item}s", baseline_text, side_text, baseline_count, side_count)
+    return Quote(clause, f"{item_harm.fate} {item_harm.item}s", baseline_text, side_text, baseline_count, side_count)
 
 
 def _qualified(amount: str, cell: DesignCell, phrases: Sequence[TopicHarms]) -> str:
@@ -116,7 +105,7 @@ def _qualified(amount: str, cell: DesignCell, phrases: Sequence[TopicHarms]) -> 
     return amount + (cell.in_runs(phrases[0].runs) if phrases else "")
 
 
-def failover_times(baseline: Sequence[Run], side: Sequence[Run]) -> Contrast | None:
+def failover_times(baseline: Sequence[Run], side: Sequence[Run]) -> Quote | None:
     """The median time to a new leader, if the same service elected one on both sides."""
     before, after = _failovers(baseline), _failovers(side)
     if not before or not after or len({outage.service for outage in (*before, *after)}) > 1:
@@ -126,7 +115,7 @@ def failover_times(baseline: Sequence[Run], side: Sequence[Run]) -> Contrast | N
     baseline_text = time_text(baseline_ms, ROUGH) + words.in_runs(len(before), len(baseline))
     side_text = time_text(side_ms, ROUGH) + in_side_runs
     clause = f"has a {cause_words.outage_text(replace(after[0], length_ms=side_ms))}{in_side_runs}, not {baseline_text}"
-    return Contrast(clause, "time to a new leader", baseline_text, side_text, baseline_ms, side_ms)
+    return Quote(clause, "time to a new leader", baseline_text, side_text, baseline_ms, side_ms)
 
 
 def _failovers(runs: Sequence[Run]) -> list[Outage]:

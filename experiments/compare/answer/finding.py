@@ -16,11 +16,14 @@ from splitbrain.experiments.compare.users.user_changes import Certainty
 
 
 class Quote(NamedTuple):
-    """A finding in a plain number of whole runs, which the table above the sentence has too."""
+    """A plain number of whole runs, of the baseline and of a side. The table above the sentence has it too."""
 
     clause: str  # for a sentence: `gives no answers for 3 s, not 6 s (kill)`
     title: str  # for a row that has only these figures: `longest without answers (kill)`
-    texts: Mapping[str, str]  # the figures of the baseline and of the side, by letter
+    baseline_text: str  # `6 s`
+    side_text: str  # `3 s`
+    baseline_harm: float  # the figure as a number; the higher, the worse
+    side_harm: float
     is_in_table: bool = False  # whether the table has these figures without such a row
 
 

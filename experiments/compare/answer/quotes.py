@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from functools import partial
 
 from splitbrain.experiments.compare.answer import contrasts
-from splitbrain.experiments.compare.answer.contrasts import Contrast
 from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.findings import findings_of
 from splitbrain.experiments.compare.comparison import Comparison
@@ -38,20 +37,19 @@ def _quote(comparison: Comparison, part: Comparison, letter: str, finding: Findi
     if finding.has_lag or (finding.in_runs and not finding.anomaly):
         return None
     where = f" ({part.point_title})" if part.point_title else ""
-    for contrast in _contrasts(comparison, part, letter, finding):
-        if contrast and _shows_finding(contrast, finding):
-            texts = {BASELINE: contrast.baseline_text, letter: contrast.side_text}
-            return Quote(contrast.clause + where, contrast.title + where, texts, contrast.is_in_table)
+    for quote in _candidates(comparison, part, letter, finding):
+        if quote and _shows_finding(quote, finding):
+            return quote._replace(clause=quote.clause + where, title=quote.title + where)
     return None
 
 
-def _contrasts(comparison: Comparison, part: Comparison, letter: str, finding: Finding) -> Iterator[Contrast | None]:
+def _candidates(comparison: Comparison, part: Comparison, letter: str, finding: Finding) -> Iterator[Quote | None]:
     """The numbers that may show a finding, the plainest first. Other findings have their own numbers."""
     baseline, side = _runs_of(comparison, part, BASELINE), _runs_of(comparison, part, letter)
     measure = finding.measure
     if finding.anomaly and finding.anomaly.item_harm:
-        contrast = contrasts.item_counts(finding.anomaly.item_harm, at_the_end(baseline), at_the_end(side))
-        yield contrast and contrast._replace(is_in_table=not part.scenario)
+        quote = contrasts.item_counts(finding.anomaly.item_harm, at_the_end(baseline), at_the_end(side))
+        yield quote and quote._replace(is_in_table=not part.scenario)
     elif measure is measures.FAILOVER:
         yield contrasts.failover_times(baseline, side)
     elif measure is measures.MEDIAN and finding.has_others and not finding.when:  # its own are of only some users
@@ -83,10 +81,10 @@ def totals_of_side(comparison: Comparison, part: Comparison, letter: str) -> Tot
     return comparison.totals_cache[ids]
 
 
-def _shows_finding(contrast: Contrast, finding: Finding) -> bool:
+def _shows_finding(quote: Quote, finding: Finding) -> bool:
     """Whether two figures read differently, and lie clearly apart in the direction of a finding."""
-    if contrast.baseline_text == contrast.side_text:
+    if quote.baseline_text == quote.side_text:
         return False
     if finding.word == "worse":
-        return contrast.side_harm > LEAST_FACTOR * contrast.baseline_harm
-    return contrast.baseline_harm > LEAST_FACTOR * contrast.side_harm
+        return quote.side_harm > LEAST_FACTOR * quote.baseline_harm
+    return quote.baseline_harm > LEAST_FACTOR * quote.side_harm

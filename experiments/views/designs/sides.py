@@ -117,7 +117,7 @@ def _rows_of_reasons(
     for finding in reasons:
         quote = finding.quote
         title = quote.title if quote else finding.label
-        texts = quote.texts if quote else finding.texts
+        texts = {BASELINE: quote.baseline_text, "b": quote.side_text} if quote else finding.texts
         if finding.metric:
             title = with_margin(title, finding.metric, plans_of(comparison))
 

@@ -10,8 +10,8 @@ from support.stores.compared_runs import compared, stored
 from support.stores.made_evidence import BOTH, END_S, EU, USERS, Hit, Step, made, outage, span
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer.contrasts import Contrast, failover_times, median_latencies
-from splitbrain.experiments.compare.answer.finding import Finding
+from splitbrain.experiments.compare.answer.contrasts import failover_times, median_latencies
+from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.quotes import _quote, _shows_finding
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, MEDIAN, REFUSED, SERVED, TAIL
 from splitbrain.experiments.compare.users.user_changes import Certainty
@@ -213,4 +213,4 @@ def test_failovers_are_compared_if_the_same_service_had_one_on_both_sides(outage
     ],
 )
 def test_figures_show_a_finding_if_they_are_a_fifth_apart_in_its_direction(word, harms, shows):
-    assert _shows_finding(Contrast("", "", *map(str, harms), *harms), finding(FAILED, word)) is shows
+    assert _shows_finding(Quote("", "", *map(str, harms), *harms), finding(FAILED, word)) is shows

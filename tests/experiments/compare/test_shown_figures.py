@@ -30,8 +30,8 @@ SLOWER = Finding("worse", Certainty.SURE, "users", "wait_p50_ms", "p50", FIGURES
         (SLOWER, {"a": "5 ms", "b": "7 ms"}, ["p50, as judged"]),
         (SLOWER._replace(users="reads"), FIGURES, ["p50, reads"]),
         (SLOWER._replace(certainty=Certainty.POSSIBLE), {}, ["p50, may be chance"]),
-        (SLOWER._replace(quote=Quote("", "slow (kill)", FIGURES)), {}, ["slow (kill)"]),
-        (SLOWER._replace(quote=Quote("", "slow", FIGURES, is_in_table=True)), {}, []),
+        (SLOWER._replace(quote=Quote("", "slow (kill)", "5 ms", "9 ms", 5, 9)), {}, ["slow (kill)"]),
+        (SLOWER._replace(quote=Quote("", "slow", "5 ms", "9 ms", 5, 9, is_in_table=True)), {}, []),
     ],
 )
 def test_a_reason_gets_a_row_unless_the_table_has_both_of_its_figures(finding, shown, rows):
