@@ -146,9 +146,14 @@ def fabrics_text(plans: Iterable[Plan]) -> str:
 
 
 def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -> str:
-    """The headline of a group, such as `14 of 16 runs ok, 1 failed, 1 unknown`; of a single run, `ok` or `NOT OK`."""
+    """The headline of a group; of a single run, `ok` or `NOT OK`."""
     if total == len(summaries) == 1:
         return _verdict_of_one(summaries[0], is_group_ok=is_group_ok)
+    return group_verdict(summaries, total, is_group_ok=is_group_ok)
+
+
+def group_verdict(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -> str:
+    """`14 of 16 runs ok, 1 failed, 1 unknown`."""
     ok_count = sum(summary.ok for summary in summaries)
     limits = limits_text(summaries)
     verdict = f"{ok_count} of {total} runs ok"

@@ -8,6 +8,8 @@ from splitbrain.experiments.measure.expect.grammar import UNITS, Number, Referen
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.judge.claims import JudgedClaim, Kind, Measured, Word
+from splitbrain.experiments.results.judge.group import GroupJudgement
+from splitbrain.experiments.results.overview.broken import unmet
 from splitbrain.experiments.results.overview.check_results import result_word
 from splitbrain.experiments.results.overview.expectations import expression_text, share_suffix
 from splitbrain.experiments.results.overview.formatting import precise_value
@@ -130,3 +132,13 @@ def statement_text(claim: JudgedClaim) -> str:
     """The statement with its kind, for lists that don't group by kind."""
     prefixes = {"text": "", "beyond": "further check: ", "other-inputs": "other assumptions: "}
     return prefixes[claim.kind] + claim.says
+
+
+def unmet_text(claim: JudgedClaim) -> str:
+    """A line on a claim whose verdict is not the declared one."""
+    return f'the claim "{claim.says}": {verdict_text(claim)}; measured: {measured_text(claim)}'
+
+
+def unmet_lines(together: GroupJudgement) -> list[str]:
+    """A line on each expectation and each claim of a whole group that is not met."""
+    return [*(broken.text for broken in unmet(together.expected, {})), *map(unmet_text, together.unmet_claims)]

@@ -11,12 +11,13 @@ from splitbrain.experiments.views.overview.claim_words import (
     notes,
     statement_text,
     subject_text,
+    unmet_lines,
     verdict_text,
 )
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.elements import remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
-from splitbrain.experiments.views.report.words import table, word
+from splitbrain.experiments.views.report.words import signed, state_of, table
 
 MOST_STATEMENTS = 6  # at the top of a page
 MOST_LOST = 10  # runs that are named
@@ -39,11 +40,7 @@ class GroupOutcome(NamedTuple):
         lines = [f"Lost: {line}." for line in self.lost[:MOST_LOST]]
         if len(self.lost) > MOST_LOST:
             lines.append(f"{len(self.lost) - MOST_LOST} more are lost.")
-        lines += [
-            f"The expectation `{line.text}` {'failed' if line.holds is False else 'is unknown'}."
-            for line in self.judgement.unmet_expectations
-        ]
-        return lines + [f"The claim {claim.id} is not as the file says." for claim in self.judgement.unmet_claims]
+        return lines + [f"Not met: {line}." for line in unmet_lines(self.judgement)]
 
     def statements(self) -> Markup | None:
         """The claims in the file's words, each with its verdict. Those that are not as declared come first."""
@@ -81,5 +78,5 @@ def _claims(claims: Sequence[JudgedClaim]) -> Markup:
     for claim in claims:
         says = statement_text(claim), map(remark, notes(claim))
         measured = measured_text(claim), h("span", subject_text(claim), cls="more")
-        rows.append([claim.id, says, measured, word(claim.as_declared, yes=claim.verdict, no=verdict_text(claim))])
+        rows.append([claim.id, says, measured, signed(state_of(claim.as_declared), verdict_text(claim))])
     return table(["claim", "says", "measured", "verdict"], rows, stack=True)

@@ -24,14 +24,13 @@ def judged_together(done: Sequence[Finished], *, whole: bool) -> GroupJudgement:
 def group_cases(together: GroupJudgement) -> Iterator[Case]:
     """A test case for each expectation and claim of a group."""
     from splitbrain.experiments.results.overview.broken import unmet  # lazy: --json output needs no words
-    from splitbrain.experiments.views.overview.claim_words import measured_text, verdict_text
+    from splitbrain.experiments.views.overview.claim_words import unmet_text
 
     for line in together.expected:
         named = [broken._replace(name=f'the expectation "{line.text}"') for broken in unmet([line], {})]
         yield Case(line.text, [broken.text for broken in named])
     for claim in together.claims:
-        problem = f'the claim "{claim.says}": {verdict_text(claim)}; measured: {measured_text(claim)}'
-        yield Case(f"claim {claim.id}", () if claim.as_declared else [problem])
+        yield Case(f"claim {claim.id}", () if claim.as_declared else [unmet_text(claim)])
 
 
 def survival_in(done: Sequence[Finished]) -> "Survival | None":

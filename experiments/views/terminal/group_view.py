@@ -14,6 +14,7 @@ from splitbrain.experiments.define.plan.short_names import by_short_name, short_
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.measure.over_seeds import statistic_name
+from splitbrain.experiments.results.harms.cells.statements import passes_in_all, untested_count
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, broken_lines, untested_in
@@ -25,7 +26,7 @@ from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
-from splitbrain.experiments.results.overview.results import named_metrics
+from splitbrain.experiments.results.overview.results import group_verdict, named_metrics
 from splitbrain.experiments.results.overview.user_rows import detailed_rows, reason_rows, region_rows
 from splitbrain.experiments.results.store.summary import GroupExpected, Summary
 from splitbrain.experiments.run.execute import Finished
@@ -81,16 +82,14 @@ def print_group(
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
     group_view(out, done, expected=together.expected, ending=ending)
     print_claims(out, together.claims)
-    ok_count = sum(run.summary.ok for run in done)
-    group_note = "" if together.ok or ok_count < total else ", but an expectation of the whole group is not met"
-    valid = [name for name in done[0].summary.verdicts if all(_is_valid(run, name) for run in done)] if done else []
-    is_complete = sum(run.summary.state == "complete" for run in done) == total
-    checks = f"; passed in all: {', '.join(valid)}" if valid and is_complete else ""
-    short = sum(bool(run.summary.steps_called_untested) for run in done)
-    untested = f", {short} with a step not tested" if short else ""
-    out.print(f"{ok_count} of {total} runs ok{untested}{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
-    print_untested(out, untested_in((run.plan, run.summary) for run in done))
     variants = runs_by_variant(done)
+    summaries = [run.summary for run in done]
+    headline = group_verdict(summaries, total, is_group_ok=together.is_met) + untested_count(variants.values())
+    checks = summaries[0].verdicts if summaries and len(summaries) == total else ()
+    if passed := [name for name in checks if passes_in_all(name, summaries)]:
+        headline += f"; passed in all: {', '.join(passed)}"
+    out.print(headline, soft_wrap=True)
+    print_untested(out, untested_in((run.plan, run.summary) for run in done))
     print_lines(out, (Text(line, style=YELLOW) for line in (*cluster_note_lines(variants), *remark_lines(variants))))
     print_broken_of(out, done, group)
 
@@ -114,10 +113,6 @@ def _interrupted(done: Sequence[Finished]) -> str:
     """A suffix for the count of ok runs, so that interrupted runs are not mistaken for failures."""
     count = sum(run.summary.interrupted for run in done)
     return f", {count} interrupted" if count else ""
-
-
-def _is_valid(run: Finished, checker: str) -> bool:
-    return checker in run.summary.verdicts and run.summary.verdicts[checker].valid is True
 
 
 def group_view(

@@ -7,17 +7,15 @@ from functools import cache, partial
 from itertools import product
 
 from msgspec.structs import replace
-from rich.cells import cell_len
 from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_not_repeatable
-from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.readings import USUAL
-from splitbrain.experiments.results.overview.results import Overview, overview
+from splitbrain.experiments.results.overview.results import overview
 from splitbrain.experiments.results.store import StoreError, open_run
 from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.run.execute import Finished
@@ -27,8 +25,8 @@ from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, LINES, Lines, height, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, runs_by_variant, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import MOST_SIDE_BY_SIDE, PeriodsView, whole_width, width_of
-from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, replay_of
-from splitbrain.experiments.views.terminal.screen_notes import as_expected_lines, problem_lines
+from splitbrain.experiments.views.terminal.run_view import replay_of
+from splitbrain.experiments.views.terminal.screen_notes import as_expected_lines, heading, problem_lines
 from splitbrain.experiments.views.terminal.strips_view import strip_lines
 
 MOST_WITH_STRIPS = 4  # designs
@@ -92,7 +90,7 @@ def print_screen(
         has_context, is_short = form < Form.NO_CONTEXT, form >= Form.NO_CHART
         parts: list[Lines] = [
             [
-                _heading(results, untested_count(variants.values()), width),
+                *heading(results.title, results.verdict, variants.values(), width, ok=results.ok),
                 *(descriptions if has_context else ()),
                 *setup,
             ],
@@ -103,7 +101,7 @@ def print_screen(
             parts.append(strips_in(has_leaders=strip_form < Form.NO_LEADERS, is_brief=strip_form >= Form.ONE_STRIP))
         parts += [
             table(has_context=has_context and is_few),
-            [*(as_expected_lines(variants, together, results) if has_context else ()), *remarks],
+            [*(as_expected_lines(variants, together) if has_context else ()), *remarks],
             answer,
         ]
         return _joined(parts)
@@ -138,12 +136,6 @@ def _usual_rows(done: Sequence[Finished], variants: Mapping[str, Sequence[Run]])
 def _joined(parts: Sequence[Lines]) -> list[Text | str]:
     """The parts that have lines, with an empty one between them."""
     return [line for part in parts if part for line in ("", *part)][1:]
-
-
-def _heading(results: Overview, untested: str, width: int) -> Text:
-    verdict = Text(results.verdict, style=GREEN if results.ok else RED).append(untested, YELLOW)
-    gap = max(2, min(width, COLUMNS) - cell_len(results.title) - len(verdict))
-    return Text.assemble((results.title, "bold"), " " * gap, verdict)
 
 
 def _commands(done: Sequence[Finished], group: str, total: int, width: int) -> Iterator[str]:

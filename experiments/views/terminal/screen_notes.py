@@ -1,15 +1,17 @@
-"""The lines below the tables of `run`: what went as expected, what did not pass, claims, and warnings."""
+"""The lines around the tables of `run`: the heading, what went as expected, what did not pass, claims, and warnings."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import TypeAlias
 
+from rich.cells import cell_len
 from rich.text import Text
 
 from splitbrain.experiments.measure.metrics import own_among
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out, clients_ran_out_in
 from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
+from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.claims import JudgedClaim
 from splitbrain.experiments.results.judge.group import GroupJudgement
@@ -21,16 +23,18 @@ from splitbrain.experiments.results.overview.check_results import (
     PASSED,
     UNKNOWN,
     check_results,
+    worst_result,
 )
 from splitbrain.experiments.results.overview.expectations import expectation_words, references
 from splitbrain.experiments.results.overview.formatting import first_few
-from splitbrain.experiments.results.overview.results import Overview, named_metrics
+from splitbrain.experiments.results.overview.results import expectation_results, named_metrics
 from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.claim_words import measured_text, verdict_text
-from splitbrain.experiments.views.terminal.fitting import Lines
-from splitbrain.experiments.views.terminal.run_view import RED, YELLOW
+from splitbrain.experiments.views.tables.layout import text_lines
+from splitbrain.experiments.views.terminal.fitting import COLUMNS, Lines
+from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW
 
 ByVariant: TypeAlias = Mapping[str, Sequence[Run]]
 
@@ -44,15 +48,30 @@ MOST_NAMES = 4  # variants with the same result
 BY_ROUTES = ("stale_", "availability", "uptime", "downtime_ms")  # how the metrics begin that Dynamo's routes change
 
 
-def as_expected_lines(variants: ByVariant, together: GroupJudgement, results: Overview) -> Lines:
-    """The met expectations, and why expected failures happened."""
-    texts = [row.name for row in results.expectations if all(cell.mark in ("", "ok") for cell in row.cells)]
+def heading(title: str, verdict: str, cases: Iterable[Sequence[Run]], width: int, *, ok: bool) -> list[Text]:
+    """The title, with the verdict at the right or else below it. `cases` are as for `untested_count`."""
+    result = Text(verdict, GREEN if ok else RED).append(untested_count(cases), YELLOW)
+    width = min(width, COLUMNS)
+    gap = width - cell_len(title) - len(result)
+    if gap > 1:
+        return [Text.assemble((title, "bold"), " " * gap, result)]
+    return [*text_lines(title, width, "bold"), result]
+
+
+def met_lines(runs: Sequence[Run], together: GroupJudgement, *, is_full: bool = False) -> list[str]:
+    """The expectations that passed wherever they apply. Many are only counted, unless `is_full`."""
+    results = expectation_results(summary for _, summary in runs)
+    texts = [text for text, of_runs in results.items() if worst_result(of_runs) == PASSED]
     texts += [line.text for line in together.expected if line.holds is True]
-    met = {expectation_words(text): _pass_text(text, variants) for text in texts}
-    if len(met) > MOST_MET:
-        yield f"{counted(len(met), 'expectation')} passed"
-    else:
-        yield from (f"expect: {words}: {result}" for words, result in met.items())
+    met = {expectation_words(text): _pass_text(text, runs) for text in texts}
+    if len(met) > MOST_MET and not is_full:
+        return [f"{counted(len(met), 'expectation')} passed"]
+    return [f"expect: {words}: {result}" for words, result in met.items()]
+
+
+def as_expected_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
+    """The met expectations, and why expected failures happened."""
+    yield from met_lines(list(chain.from_iterable(variants.values())), together)
     expected = _once(
         (where, _failure(run, one, is_brief=True))
         for where, run, one in _broken(variants)
@@ -62,9 +81,9 @@ def as_expected_lines(variants: ByVariant, together: GroupJudgement, results: Ov
         yield from (f"as expected: {text}" for text in expected)
 
 
-def _pass_text(text: str, variants: ByVariant) -> str:
+def _pass_text(text: str, runs: Sequence[Run]) -> str:
     """The result of a met expectation, with a reservation if it rests on final reads that can't show every loss."""
-    for run in chain.from_iterable(variants.values()):
+    for run in runs:
         if run.plan.final is None or text not in (*run.plan.expect, *run.plan.group_expect):
             continue
         for metric in references(text):

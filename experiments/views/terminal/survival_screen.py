@@ -9,13 +9,11 @@ from rich.text import Text
 from splitbrain.experiments.define.plan.repeatable import why_no_changes
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
-from splitbrain.experiments.results.harms.cells.statements import untested_count
-from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
-from splitbrain.experiments.results.overview.broken import all_broken, unmet
-from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, other_expectations
-from splitbrain.experiments.results.overview.expectations import expectation_words
+from splitbrain.experiments.results.overview.broken import all_broken
+from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE
+from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.results import fabrics_text, verdict_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.summary import untested_line
@@ -24,20 +22,21 @@ from splitbrain.experiments.results.survival.table import Place, Survival
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.overview.claim_words import unmet_lines
 from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.scenarios.table import harm_table
-from splitbrain.experiments.views.tables.layout import text_lines, wrapped
+from splitbrain.experiments.views.tables.layout import wrapped
 from splitbrain.experiments.views.tables.lines import table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
-from splitbrain.experiments.views.terminal.fitting import COLUMNS, Lines, print_lines
+from splitbrain.experiments.views.terminal.fitting import Lines, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import whole_width
-from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW, print_claims
-from splitbrain.experiments.views.terminal.screen_notes import unanswered_warning
+from splitbrain.experiments.views.terminal.run_view import print_claims
+from splitbrain.experiments.views.terminal.screen_notes import heading, met_lines, unanswered_warning
 
-MOST_LIMITS, MOST_PASSED = 3, 2  # lines; `show` has all
+MOST_LIMITS = 3  # `show` has all
 
 
 def print_survival(
@@ -63,22 +62,28 @@ def print_survival(
     width = whole_width(out)
     plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
     descriptions = [plan.description] if plan.description and (is_full or not scenario_of(plan)) else []
-    heading = _heading(table, min(width, COLUMNS), together, total=total, untested=untested_count(table.cases))
+    plans, summaries = zip(*table.runs, strict=True)
+    title = f"{plans[0].experiment}: {fabrics_text(plans)}, {words.size_text(table)}"
+    verdict = verdict_of(summaries, total, is_group_ok=together.is_met)
     name = shlex.quote(group) + store_option_of(done[0].path.parent)
     commands = [*more, *_commands(table, name, width, is_full=is_full)]
 
-    def lines(texts: Iterable[str], most: int | None = None) -> list[str]:
-        whole = [line for text in texts for line in wrapped(text, width)]
-        return whole if is_full or most is None else _cut(whole, most, width)
+    def print_wrapped(texts: Iterable[str]) -> None:
+        print_lines(out, (line for text in texts for line in wrapped(text, width)))
 
-    print_lines(out, [*heading, *lines([*descriptions, *words.facts(table, None if is_full else width)]), ""])
+    print_lines(out, heading(title, verdict, table.cases, width, ok=together.ok))
+    print_wrapped([*descriptions, *words.facts(table, None if is_full else width)])
+    out.print()
     harms = None if ending.is_table and not is_full else ending.with_numbers(harm_table(table))
     if harms is None:
         print_lines(out, [*ending.block_lines(width), ""])
     else:
         print_lines(out, (table_lines if is_full else fitted_lines)(harms, width, words.heads(table)))
-    print_lines(out, lines([*_problems(table, together), *words.left_out(table)]))
-    print_lines(out, [*lines(_limits(table), MOST_LIMITS), *lines(_passed(table, together), MOST_PASSED)])
+    print_wrapped([*_problems(table), *unmet_lines(together), *words.left_out(table)])
+    limits = list(_limits(table))
+    print_wrapped(limits if is_full else first_few(limits, MOST_LIMITS, "notes"))
+    print_wrapped(met_lines(table.runs, together, is_full=is_full))
+    print_wrapped(filter(None, [unanswered_warning(table.runs, together)]))
     if harms is None:
         print_lines(out, [*commands, "", *ending.lines(width)])
         return True
@@ -99,25 +104,6 @@ def print_cell(out: Console, cell: Survival) -> None:
 
 def _texts(table: HarmTable) -> dict[str, list[str]]:
     return {row.title: [cell.text for cell in row.cells] for row in table.all_rows}
-
-
-def _cut(lines: list[str], most: int, width: int) -> list[str]:
-    """The first lines, of which the last shows if there are more."""
-    if len(lines) <= most:
-        return lines
-    *first, last = lines[:most]
-    return [*first, f"{last if len(last) <= width - 4 else last[: width - 3].rpartition(' ')[0]} ..."]
-
-
-def _heading(table: Survival, width: int, together: GroupJudgement, *, total: int, untested: str) -> list[Text]:
-    plans, summaries = zip(*table.runs, strict=True)
-    title = f"{plans[0].experiment}: {fabrics_text(plans)}, {words.size_text(table)}"
-    verdict = Text(verdict_of(summaries, total, is_group_ok=together.is_met), GREEN if together.ok else RED)
-    verdict.append(untested, YELLOW)
-    gap = width - len(title) - len(verdict)
-    if gap > 1:
-        return [Text.assemble((title, "bold"), " " * gap, verdict)]
-    return [*text_lines(title, width, "bold"), verdict]
 
 
 def _places(table: Survival) -> Iterator[tuple[str, str, Place]]:
@@ -143,8 +129,8 @@ def _named_runs(table: Survival) -> Iterator[tuple[str, Summary]]:
         yield from ((f"{design} under {plan.scenario.name}", run) for plan, run in runs if plan.scenario)
 
 
-def _problems(table: Survival, together: GroupJudgement) -> Iterator[str]:
-    """Why the group is not ok: each check and expectation, with the first run in which it did not pass."""
+def _problems(table: Survival) -> Iterator[str]:
+    """Why runs are not ok: each check and expectation, with the first run in which it did not pass."""
     found: dict[str, list[str]] = {}
     for where, run in _named_runs(table):
         if run.ok:
@@ -153,8 +139,6 @@ def _problems(table: Survival, together: GroupJudgement) -> Iterator[str]:
             if broken.outcome != EXPECTED_FAILURE:
                 found.setdefault(broken.headline, []).append(f"{where}: {broken.because}")
     yield from (f"{headline} in {counted(len(runs), 'run')}; {runs[0]}" for headline, runs in found.items())
-    yield from (broken.text for broken in unmet(together.expected, {}))
-    yield from (f'the claim "{claim.says}" is not as declared' for claim in together.claims if not claim.as_declared)
 
 
 def _limits(table: Survival) -> Iterator[str]:
@@ -167,22 +151,6 @@ def _limits(table: Survival) -> Iterator[str]:
         yield untested_line(untested)
     notes = {note: where for where, run in noted for note in run.notes if note != clients_ran_out(run.metrics)}
     yield from (f"note: {where}: {short_lists(note)}" for note, where in notes.items())
-
-
-def _passed(table: Survival, together: GroupJudgement) -> Iterator[str]:
-    """The expectations that held wherever they apply, with their scenarios unless those are all."""
-    results: dict[str, dict[str, bool]] = {}
-    for row in table.rows:
-        runs = (run for cell in row.cells for place in cell.places for _, run in place.runs)
-        lines = [line for run in runs for line in other_expectations(run.verdicts, run.expect)]
-        for line in (*lines, *(one for one in together.expected if not one.scenarios or row.name in one.scenarios)):
-            held = results.setdefault(line.text, {})
-            held[row.title] = held.get(row.title, True) and line.holds is True
-    for text, held in results.items():
-        if all(held.values()):
-            where = f" ({some(list(held))})" if len(held) < len(table.rows) else ""
-            yield f"expect: {expectation_words(text)}: passed{where}"
-    yield from filter(None, [unanswered_warning(table.runs, together)])
 
 
 def _commands(table: Survival, group: str, width: int, *, is_full: bool) -> Iterator[str]:

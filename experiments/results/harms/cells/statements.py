@@ -90,14 +90,15 @@ def _untested_note(steps: Sequence[StepRecord]) -> str:
 def passed_checks(summaries: Sequence[Summary]) -> list[Statement]:
     """The checks that pass in every run: `check linearizable passes`, or `4 checks pass` if they are many."""
     checks = dict.fromkeys(name for summary in summaries for name in summary.verdicts)
-    passed = [name for name in checks if _passes_in_all(name, summaries)]
+    passed = [name for name in checks if passes_in_all(name, summaries)]
     if len(passed) < words.MOST_NAMED:
         return [Statement(f"check {name} passes", "fine") for name in passed]
     noun = "check" if len(passed) == len(checks) else "other check"
     return [Statement(f"{counted(len(passed), noun)} pass", "fine")]
 
 
-def _passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
+def passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
+    """Whether all these runs are complete, and pass a check."""
     for summary in summaries:
         verdict = summary.verdicts.get(check)
         if summary.state != "complete" or verdict is None or verdict.valid is not True:
