@@ -844,6 +844,7 @@ RENAMED = {
     "experiments.views.report.services.Asks": "CallEdge",
     "experiments.views.report.services.asks": "call_edges",
     "experiments.views.report.surfaces.Place": "AxisValues",
+    "experiments.views.report.words.Broken": "CheckResult",
     "experiments.views.report.words.Figure": "FormattedValue",
     "experiments.views.report.words.figure": "format_metric",
     "experiments.run.batch.Errand": "RunTask",

@@ -1,7 +1,6 @@
 """The checks and expectations that did not pass, and what runs left untested."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple
 
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.short_names import short_names
@@ -13,6 +12,7 @@ from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     PASSED,
     UNKNOWN,
+    CheckResult,
     check_results,
     other_expectations,
     result_word,
@@ -26,47 +26,30 @@ from splitbrain.experiments.text.plurals import counted
 MOST_UNTESTED = 4  # clauses in a group's line, and variants after a clause
 
 
-class Broken(NamedTuple):
-    """A check or an expectation that did not simply pass."""
-
-    name: str
-    outcome: str  # failed, failed as expected, passed unexpectedly or unknown
-    because: str
-
-    @property
-    def headline(self) -> str:
-        """The name and the outcome: "linearizable failed", "linearizable is unknown"."""
-        return f"{self.name} is {UNKNOWN}" if self.outcome == UNKNOWN else f"{self.name} {self.outcome}"
-
-    @property
-    def text(self) -> str:
-        """The headline with the reason."""
-        return f"{self.headline}: {self.because}"
-
-
-def unmet(expected: Iterable[Expected], metrics: Mapping[str, float | None]) -> list[Broken]:
+def unmet(expected: Iterable[Expected], metrics: Mapping[str, float | None]) -> list[CheckResult]:
     """Those of some expectations that did not pass. `metrics` are those of their run; a group has none."""
     not_passed = (line for line in expected if line.holds is not True)
-    return [Broken(line.text, result_word(line.holds), judged_by(line, metrics)) for line in not_passed]
+    return [CheckResult(line.text, result_word(line.holds), judged_by(line, metrics)) for line in not_passed]
 
 
-def all_broken(judged: Summary | Judged) -> list[Broken]:
+def all_broken(judged: Summary | Judged) -> list[CheckResult]:
     """The checks and expectations that did not pass.
 
     A check may be unknown if no expectation names it and it raised no error. Such checks are listed only if nothing
     else explains why the run is not ok.
     """
     expected_checks = {checker_of(line.text) for line in judged.expect}
-    failures: list[Broken] = []
-    tolerated_unknowns: list[Broken] = []
-    for name, result, details in check_results(judged.verdicts, judged.expect, ok=judged.ok):
-        if result == UNKNOWN and name not in expected_checks and not is_error(judged.verdicts[name]):
-            tolerated_unknowns.append(Broken(name, result, details))
-        elif result != PASSED:
-            failures.append(Broken(name, result, details))
+    failures: list[CheckResult] = []
+    tolerated_unknowns: list[CheckResult] = []
+    for check in check_results(judged.verdicts, judged.expect, ok=judged.ok):
+        is_required = check.name in expected_checks or is_error(judged.verdicts[check.name])
+        if check.outcome == UNKNOWN and not is_required:
+            tolerated_unknowns.append(check)
+        elif check.outcome != PASSED:
+            failures.append(check)
     failures += unmet(other_expectations(judged.verdicts, judged.expect), judged.metrics)
     for name, reason in metric_errors(judged.no_value).items():
-        failures.append(Broken(name, UNKNOWN, reason))
+        failures.append(CheckResult(name, UNKNOWN, reason))
     is_explained = judged.ok or any(failure.outcome != EXPECTED_FAILURE for failure in failures)
     return failures if is_explained else [*failures, *tolerated_unknowns]
 
@@ -76,7 +59,7 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
 
     The notes of the first failed run that has any are appended.
     """
-    by_outcome: dict[tuple[str, str], list[tuple[Summary, Broken]]] = {}
+    by_outcome: dict[tuple[str, str], list[tuple[Summary, CheckResult]]] = {}
     for summary in summaries:
         for broken in all_broken(summary):
             by_outcome.setdefault((broken.name, broken.outcome), []).append((summary, broken))

@@ -14,11 +14,21 @@ _OF_VERDICT = {"valid": PASSED, "invalid": FAILED}
 
 
 class CheckResult(NamedTuple):
-    """One check, judged together with what the file expects of it."""
+    """An expectation, or a check that is judged together with what the file expects of it."""
 
     name: str
-    result: str  # one of the five constants above
-    details: str
+    outcome: str  # one of the five constants above
+    because: str
+
+    @property
+    def headline(self) -> str:
+        """The name and the outcome: "linearizable failed", "linearizable is unknown"."""
+        return f"{self.name} is {UNKNOWN}" if self.outcome == UNKNOWN else f"{self.name} {self.outcome}"
+
+    @property
+    def text(self) -> str:
+        """The headline with the reason."""
+        return f"{self.headline}: {self.because}"
 
 
 def result_word(value: bool | Literal["unknown"] | str | None) -> str:

@@ -17,8 +17,8 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.judge.group import GroupJudgement
-from splitbrain.experiments.results.overview.broken import Broken, all_broken
-from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, FAILED
+from splitbrain.experiments.results.overview.broken import all_broken
+from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, FAILED, CheckResult
 from splitbrain.experiments.results.store.summary import GroupExpected
 from splitbrain.experiments.run.kept_code import running_code_of
 from splitbrain.experiments.text.plurals import counted
@@ -100,7 +100,7 @@ def _notes_on_state(run: Run) -> list[str]:
     return [f"note: {note}" for note in notes] if run.stored.plan.cluster.private_state else []
 
 
-def _lines(run: Run, broken: Broken) -> list[str]:
+def _lines(run: Run, broken: CheckResult) -> list[str]:
     """The anomaly of a check that should have passed, or else the result with its reason."""
     lines = anomaly_lines(run.stored, broken.name) if broken.outcome == FAILED else []
     return lines or [broken.text]
@@ -111,13 +111,13 @@ def _title(run: Run) -> str:
     return f"{point_name(plan)}, seed {plan.seed}" if plan.variant or plan.matrix else f"seed {plan.seed}"
 
 
-def _broken(run: Run) -> list[Broken]:
+def _broken(run: Run) -> list[CheckResult]:
     """What did not pass in a run, with the failures that its file expects last."""
     broken = all_broken(run.stored.summary) if run.stored.summary else []
     return sorted(broken, key=lambda one: one.outcome == EXPECTED_FAILURE)
 
 
-def _failed_checks(run: Run) -> list[Broken]:
+def _failed_checks(run: Run) -> list[CheckResult]:
     """The checks that explain why a run is shown. If it is ok, only the group's expectations limit their failures."""
     outcome = EXPECTED_FAILURE if run.ok else FAILED
     return [broken for broken in _broken(run) if broken.outcome == outcome and broken.name in run.verdicts]

@@ -16,12 +16,13 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.claims import JudgedClaim
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview import caveats
-from splitbrain.experiments.results.overview.broken import Broken, all_broken, unmet, untested_in
+from splitbrain.experiments.results.overview.broken import all_broken, unmet, untested_in
 from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
     PASSED,
     UNKNOWN,
+    CheckResult,
     check_results,
     worst_result,
 )
@@ -144,17 +145,17 @@ def _once(texts: Iterable[tuple[str, str]], *, unless_in: int = 0) -> list[str]:
     ]
 
 
-def _broken(variants: ByVariant) -> Iterator[tuple[str, Run, Broken]]:
+def _broken(variants: ByVariant) -> Iterator[tuple[str, Run, CheckResult]]:
     """Each result that is not a pass, with its first run in each variant and the words that name that run.
 
     An unknown result comes only once, since the table says which variants have it.
     """
-    found: dict[tuple[str, str, str], list[tuple[str, Run, Broken]]] = {}
+    found: dict[tuple[str, str, str], list[tuple[str, Run, CheckResult]]] = {}
     for variant, runs in variants.items():
         for run in runs:
             summary = run.summary.beside_harms
             results = check_results(summary.verdicts, summary.expect, ok=summary.ok)
-            unknown = (Broken(*one) for one in results if one.result == UNKNOWN)
+            unknown = (check for check in results if check.outcome == UNKNOWN)
             for broken in dict.fromkeys((*all_broken(summary), *unknown)):
                 key = (broken.name, broken.outcome, "" if broken.outcome == UNKNOWN else variant)
                 found.setdefault(key, []).append((variant, run, broken))
@@ -164,7 +165,7 @@ def _broken(variants: ByVariant) -> Iterator[tuple[str, Run, Broken]]:
         yield where, run, _without_scope(broken, run) if len(variants) > 1 else broken
 
 
-def _without_scope(broken: Broken, run: Run) -> Broken:
+def _without_scope(broken: CheckResult, run: Run) -> CheckResult:
     """An expectation without the variants before its colon, for a line that begins with the variant."""
     is_expectation = any(line.text == broken.name for line in run.summary.expect)
     return broken._replace(name=broken.name.split(":", 1)[-1].strip()) if is_expectation else broken
@@ -182,7 +183,7 @@ def _placed(where: str, text: str) -> str:
     return f"{where}: {text}" if where else text
 
 
-def _failure(run: Run, broken: Broken, *, is_brief: bool) -> str:
+def _failure(run: Run, broken: CheckResult, *, is_brief: bool) -> str:
     if broken.name not in run.summary.verdicts:
         return "; ".join((broken.text, *caveats.caveats(broken.name, run.summary.metrics)))
     anomaly = run.summary.anomalies.get(broken.name)
