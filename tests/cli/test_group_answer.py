@@ -36,7 +36,7 @@ def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
         variant = ("calm", "late", "stale")[number % 3]
         make_run(tmp_path, number, group="g", variant=variant, verdicts=verdicts[variant], ok=variant == "calm")
     lines = [" ".join(line.split()) for line in shown(tmp_path).splitlines()]
-    assert "8 of 24 runs ok" in lines
+    assert "8 of 24 runs ok, 8 failed, 8 unknown" in lines
     start = lines.index("variant runs ok checks that did not pass")
     assert lines[start + 1 : start + 4] == [
         "calm 8 of 8",

@@ -99,7 +99,7 @@ def test_a_side_without_an_outage_has_a_number_too():
 
 def test_an_outage_that_nearly_fills_its_period_is_quoted_as_it_was_measured():
     found = quote(DOWNTIME, [counted()], [counted(outage(10.1, 13), steps=[Step(10, 13)])])
-    assert found.texts == {"a": "none", "b": "2.9 s"}
+    assert (found.baseline_text, found.side_text) == ("none", "2.9 s")
 
 
 def test_of_several_outages_the_longest_is_quoted():
@@ -107,7 +107,7 @@ def test_of_several_outages_the_longest_is_quoted():
     planned = {fault.label: Planned("0", fault.span.begin_ns) for fault in faults}
     side = counted(outage(11, 14), outage(20, 24), faults=faults, planned=planned)
     found = quote(DOWNTIME, [counted()], [side])
-    assert (found.title, found.texts["b"], found.is_in_table) == ("longest without answers", "4 s", False)
+    assert (found.title, found.side_text, found.is_in_table) == ("longest without answers", "4 s", False)
 
 
 def test_outages_and_counts_are_medians_over_the_seeds():
@@ -159,7 +159,8 @@ def test_deliveries_are_no_requests_of_clients():
 
 def test_counts_of_whole_runs_need_a_row_of_their_own():
     found = quote(FAILED, [counted()], [counted(Hit(10, 13))])
-    assert (found.title, found.texts, found.is_in_table) == ("failed requests", {"a": "0", "b": "50"}, False)
+    assert (found.title, found.baseline_text, found.side_text) == ("failed requests", "0", "50")
+    assert not found.is_in_table
 
 
 def test_medians_are_not_quoted_for_a_change_in_a_few_runs():
