@@ -313,6 +313,7 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
     ending = ending_of(finished) if has_screen and not is_json_output() else NO_ENDING
 
     def view(out: "Console") -> None:
+        from splitbrain.experiments.results.harms.runs import Run
         from splitbrain.experiments.views.terminal.group_view import print_group
         from splitbrain.experiments.views.terminal.run_view import print_claims, print_metrics, run_view
         from splitbrain.experiments.views.terminal.screen import print_screen
@@ -327,7 +328,7 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
             return
         for done in finished:
             run_view(out, done.path, done.plan, done.summary)
-            print_metrics(out, done.plan, done.summary)
+            print_metrics(out, {"value": [Run(done.plan, done.summary)]})
         print_claims(out, judgement.claims)
 
     return Answer(

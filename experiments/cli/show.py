@@ -112,7 +112,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             calm = runs_with_summaries(calm_runs_of(stored))
             run_view(out, stored.path, stored.plan, summary, calm)
         if summary is not None:
-            print_metrics(out, stored.plan, summary, labels=labels)
+            print_metrics(out, {"value": [Run(stored.plan, summary)]}, labels=labels)
 
     return Answer(document(stored), view)
 

@@ -24,8 +24,9 @@ from splitbrain.experiments.views.scenarios.markdown import group_lines
 from splitbrain.experiments.views.tables.markdown import paragraphs
 from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.group_answer import group_document, judged_together
-from splitbrain.experiments.views.terminal.group_view import print_all_metrics, print_group
+from splitbrain.experiments.views.terminal.group_view import print_group, runs_by_variant
 from splitbrain.experiments.views.terminal.output import Answer, is_json_output
+from splitbrain.experiments.views.terminal.run_view import print_metrics
 from splitbrain.experiments.views.terminal.survival_screen import gravest_place, print_survival
 
 _Choice = TypeVar("_Choice")
@@ -54,7 +55,8 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         if not print_survival(out, shown, name, judgement, total=len(runs), is_full=True, ending=ending):
             print_group(out, shown, name, judgement, total=len(runs), ending=ending)
         if labels:
-            print_all_metrics(out, shown)
+            out.print()
+            print_metrics(out, runs_by_variant(shown), labels=True)
         for line in lost:
             out.print(f"lost: {line}", soft_wrap=True)
 

@@ -5,18 +5,17 @@ answers may cost six requests of 800.
 """
 
 from collections.abc import Iterable, Sequence
-from statistics import median
 
-from splitbrain.experiments.compare.designs.worst_seed import differs_enough
+from splitbrain.experiments.compare.designs.worst_seed import worst_seed_text
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.compare.users.stored_tables import classified_table
 from splitbrain.experiments.define.plan.actors import workloads_of
-from splitbrain.experiments.measure.over_seeds import bounded
+from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.overview.readings import ANSWERED
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.derived import remembered
 from splitbrain.experiments.results.store.harms import DELIVERY
-from splitbrain.experiments.results.store.lag import lag_bound
+from splitbrain.experiments.results.store.lag import with_lag_bound
 from splitbrain.experiments.text.amounts import share_text
 
 TITLE = "time served"
@@ -37,14 +36,13 @@ def time_served_share(run: StoredRun) -> float | None:
 
 def time_served_text(runs: Sequence[StoredRun]) -> str:
     """The median of some runs' `time_served_share`, with a far lower one: `40% (worst seed 12%)`; empty without any."""
-    shares = [share for share in map(time_served_share, runs) if share is not None]
-    if not shares:
+    summaries = [run.summary for run in runs if run.summary]
+    shares = with_lag_bound(over_seeds(map(time_served_share, runs)), "uptime", summaries)
+    if shares is None:
         return ""
-    bound = lag_bound("uptime", [run.summary for run in runs if run.summary])
-    text = bounded(share_text(median(shares)), is_bound=False, lag_bound=bound)
-    if differs_enough(ANSWERED, median(shares), min(shares)):
-        text += f" (worst seed {share_text(min(shares))})"
-    return text
+    text = shares.median_text(share_text)
+    worst = worst_seed_text(ANSWERED, shares)
+    return f"{text} (worst seed {worst})" if worst else text
 
 
 def replaced_metrics(runs: Iterable[StoredRun]) -> list[str]:

@@ -4,7 +4,9 @@ from collections.abc import Iterable
 
 from splitbrain.experiments.compare.metrics.classification import LEAST_SHARE
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
+from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.over_seeds import OverSeeds, bounded
 from splitbrain.experiments.results.overview.readings import THROUGHPUT
 from splitbrain.experiments.results.store import StoredRun
 
@@ -12,6 +14,15 @@ from splitbrain.experiments.results.store import StoredRun
 def is_set_by_arrivals(metric: str, runs: Iterable[StoredRun]) -> bool:
     """Whether a metric is the throughput of open loops. Its worst seed may just have drawn the fewest requests."""
     return metric == THROUGHPUT and not any(map(is_closed_loop, runs))
+
+
+def worst_seed_text(name: str, spread: OverSeeds) -> str:
+    """A metric's value in a side's worst seed; empty unless it is worse than the median by a change that matters."""
+    better = metric_definition(name).better
+    worst, is_bound = (spread.low, spread.low_is_bound) if better == "higher" else (spread.high, spread.high_is_bound)
+    if not better or not differs_enough(name, spread.median, worst):
+        return ""
+    return bounded(short_value(name, worst), is_bound=is_bound)
 
 
 def differs_enough(metric: str, median: float, worst: float) -> bool:

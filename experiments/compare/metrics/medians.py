@@ -1,6 +1,5 @@
 """The values that a comparison shows: medians over the seeds, as in every other view."""
 
-from collections import Counter
 from collections.abc import Sequence
 
 from msgspec.structs import replace
@@ -8,6 +7,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.compare.comparison import MetricRow, WorstOutage
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound, may_be_bound, worst_outage
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.results.overview.readings import worst_regions
 from splitbrain.experiments.results.store import StoredRun
 
 
@@ -31,18 +31,6 @@ def with_medians(row: MetricRow, a: OverSeeds | None, b: OverSeeds | None) -> Me
 
 def outage_of(runs: Sequence[StoredRun]) -> WorstOutage | None:
     """The longest outage of each run's worst region, over the seeds."""
-    lengths_ms: list[float | None] = []
-    regions: Counter[str] = Counter()
-    for run in runs:
-        outage = worst_outage(run.summary.metrics) if run.summary else None
-        if not outage:
-            lengths_ms.append(None)
-            continue
-        region, length_ms = outage
-        lengths_ms.append(length_ms)
-        if region and length_ms:
-            regions[region] += 1
-    spread = over_seeds(lengths_ms)
-    if not spread:
-        return None
-    return WorstOutage(regions=tuple(region for region, _ in regions.most_common()), spread=spread)
+    outages = [worst_outage(run.summary.metrics) if run.summary else None for run in runs]
+    spread = over_seeds(outage[1] if outage else None for outage in outages)
+    return WorstOutage(regions=tuple(worst_regions(outages)), spread=spread) if spread else None

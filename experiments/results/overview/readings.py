@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from typing import TypeAlias
 
 from splitbrain.experiments.measure.metrics import KEY_METRICS
@@ -70,33 +71,37 @@ def over_runs(name: str, runs: Sequence[Metrics]) -> OverSeeds | None:
     return over_seeds((value_in(name, run) for run in runs), (is_lower_bound(name, run) for run in runs))
 
 
-def metric_text(name: str, runs: Sequence[Metrics], number: Callable[[str, float], object]) -> str:
-    """A metric of one run, or of a variant's runs: `> 4 s`, `8.1 s (7.9 s to 8.3 s) in eu-west-1`. Empty without any.
+def over_summaries(name: str, summaries: Sequence[Summary | None]) -> OverSeeds | None:
+    """The same from the runs' summaries, which also tell if the machine's lag leaves the median open."""
+    values = over_runs(name, [summary.metrics if summary else {} for summary in summaries])
+    return with_lag_bound(values, name, [summary for summary in summaries if summary])
+
+
+def metric_text(name: str, runs: Sequence[Metrics], number: Callable[[str, float], str]) -> str:
+    """A metric of one run, or of a variant's runs: `> 4 s`, `8.1 s (7.9 to 8.3)`. Empty without any.
 
     Args:
         number: formats a value of the metric that it is given.
     """
-    return _text(name, over_runs(name, runs), runs, number)
+    values = over_runs(name, runs)
+    return values.text(partial(number, name)) if values else ""
 
 
-def summary_text(name: str, summaries: Sequence[Summary | None], number: Callable[[str, float], object]) -> str:
+def summary_text(name: str, summaries: Sequence[Summary | None], number: Callable[[str, float], str]) -> str:
     """The `metric_text` of some runs, which is a bound if lag leaves it open: `under 12 ms`."""
-    runs = [summary.metrics if summary else {} for summary in summaries]
-    values = with_lag_bound(over_runs(name, runs), name, [summary for summary in summaries if summary])
-    return _text(name, values, runs, number)
+    values = over_summaries(name, summaries)
+    return values.text(partial(number, name)) if values else ""
 
 
-def _text(name: str, values: OverSeeds | None, runs: Sequence[Metrics], number: Callable[[str, float], object]) -> str:
-    if values is None:
-        return ""
-    where = regions_text(map(worst_outage, runs)) if name == WORST_OUTAGE else ""
-    return f"{values.text(lambda value: str(number(name, value)))} {where}".rstrip()
+def worst_regions(outages: Iterable[tuple[str | None, float] | None]) -> list[str]:
+    """Where the worst outages of some runs were, the most frequent region first."""
+    counts = Counter(region for region, outage_ms in filter(None, outages) if region and outage_ms)
+    return [region for region, _ in counts.most_common()]
 
 
 def regions_text(outages: Iterable[tuple[str | None, float] | None]) -> str:
-    """Where the worst outages of some runs were, the most frequent region first: `in eu-west-1 or us-east-1`."""
-    counts = Counter(region for region, outage_ms in filter(None, outages) if region and outage_ms)
-    regions = [region for region, _ in counts.most_common()]
+    """Those regions in words: `in eu-west-1 or us-east-1`."""
+    regions = worst_regions(outages)
     if len(regions) > 2:
         return f"in {regions[0]} or {len(regions) - 1} others"
     return f"in {' or '.join(regions)}" if regions else ""

@@ -17,16 +17,8 @@ from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.harms.cells.user_names import users_text
 from splitbrain.experiments.results.overview.cell import Row, VariantCell, cell_of
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.readings import (
-    ANSWERED,
-    DOWNTIME,
-    P50,
-    P99,
-    THROUGHPUT,
-    over_runs,
-)
+from splitbrain.experiments.results.overview.readings import ANSWERED, DOWNTIME, P50, P99, THROUGHPUT, over_summaries
 from splitbrain.experiments.results.store import Summary
-from splitbrain.experiments.results.store.lag import with_lag_bound
 from splitbrain.experiments.results.store.summary import OTHER_ERRORS
 from splitbrain.experiments.results.store.timeline import PoolSteps, UserGroup, UserTimeline
 
@@ -145,7 +137,7 @@ def metric_cell(name: str, runs: Sequence[Summary]) -> VariantCell:
         name = without_workload  # the only workload of a run has no label
     if _are_none_found(name, runs):
         return VariantCell("none found")
-    cell = cell_of(name, with_lag_bound(over_runs(name, [run.metrics for run in runs]), name, runs))
+    cell = cell_of(name, over_summaries(name, runs))
     if name == ANSWERED:
         refused = over_seeds(map(refused_share, runs))
         if refused and refused.median:

@@ -6,14 +6,12 @@ from typing import NamedTuple, TypeAlias
 from splitbrain.experiments.compare.answer.findings import is_shown_as_range, judged_texts, judged_title, metric_texts
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.compare.designs import time_served
-from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
+from splitbrain.experiments.compare.designs.worst_seed import is_set_by_arrivals, worst_seed_text
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import ANSWERED, SERVED
 from splitbrain.experiments.compare.words import change, excludes_no_change
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.metric_titles import short_value, title_of
-from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.measure.over_seeds import OverSeeds, bounded
+from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL, as_in_cells
 from splitbrain.experiments.results.overview.results import TWO_LEADERS
@@ -104,7 +102,7 @@ def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> Numbe
     for letter, spread in ((BASELINE, row.spread_a), (row.of, row.spread_b)):
         notes = [change_text] if change_text and letter == row.of else []
         if spread and not is_shown_as_range(row) and not is_set_by_arrivals(name, comparison.runs.get(letter, ())):
-            worst = _worst_seed_text(name, spread)
+            worst = worst_seed_text(name, spread)
             if worst and worst != texts[letter]:
                 notes.append(f"worst seed {worst}")
         if notes:
@@ -115,15 +113,6 @@ def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> Numbe
     if name == ANSWERED.metric and _has_refusals(part):
         title += ", with refusals"  # this metric counts a refusal as an answer, which the verdict does not
     return NumberRow(subject, title, texts)
-
-
-def _worst_seed_text(name: str, spread: OverSeeds) -> str:
-    """A metric's value in a side's worst seed; empty unless it is worse than the median by a change that matters."""
-    better = metric_definition(name).better
-    worst, is_bound = (spread.low, spread.low_is_bound) if better == "higher" else (spread.high, spread.high_is_bound)
-    if not better or not differs_enough(name, spread.median, worst):
-        return ""
-    return bounded(short_value(name, worst), is_bound=is_bound)
 
 
 def _change_text(row: MetricRow) -> str:

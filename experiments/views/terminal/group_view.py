@@ -18,12 +18,9 @@ from splitbrain.experiments.results.harms.cells.statements import passes_in_all,
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, broken_lines, untested_in
-from splitbrain.experiments.results.overview.caveats import of_missing_values
-from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.check_results import PASSED, check_results
 from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
 from splitbrain.experiments.results.overview.results import group_verdict, named_metrics
@@ -33,7 +30,7 @@ from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
 from splitbrain.experiments.views.overview.surfaces import surfaces
-from splitbrain.experiments.views.tables.grid import by_column, grid
+from splitbrain.experiments.views.tables.grid import grid
 from splitbrain.experiments.views.tables.text_table import TextTable
 from splitbrain.experiments.views.terminal.curves import DRAWN, curves, lines
 from splitbrain.experiments.views.terminal.ending import Ending, ending_of
@@ -46,7 +43,7 @@ from splitbrain.experiments.views.terminal.run_view import (
     OPERATION_COLUMNS,
     RED,
     YELLOW,
-    cell_in,
+    cell,
     ended,
     print_claims,
     print_models,
@@ -92,21 +89,6 @@ def print_group(
     print_untested(out, untested_in((run.plan, run.summary) for run in done))
     print_lines(out, (Text(line, style=YELLOW) for line in (*cluster_note_lines(variants), *remark_lines(variants))))
     print_broken_of(out, done, group)
-
-
-def print_all_metrics(out: Console, done: Sequence[Finished]) -> None:
-    """Print every metric with every label for each variant, and why some have no value."""
-    variants = {name: [run.summary for run in runs] for name, runs in side_by_side(done).items()}
-    names = dict.fromkeys(name for run in done for name in run.summary.metrics)
-    plans, rows = [run.plan for run in done], []
-    for name in names:
-        cells = (VariantCell(summary_text(name, runs, precise_value)) for runs in variants.values())
-        rows.append(Row(name, with_margin(name, name, plans), tuple(cells)))
-    statistic = statistic_name(max(map(len, variants.values()), default=0))
-    out.print()
-    print_lines(out, by_column(statistic or "metric", list(variants), rows, out.width))
-    reasons = {name: reason for run in done for name, reason in run.summary.no_value.items()}
-    print_lines(out, of_missing_values(reasons, labelled=True))
 
 
 def _interrupted(done: Sequence[Finished]) -> str:
@@ -239,8 +221,8 @@ def _runs(done: Sequence[Finished]) -> TextTable:
     for column in table.columns[5 : 5 + len(shown)]:
         column.justify, column.no_wrap = "right", True
     for run, checks in list(zip(done, not_passed, strict=True))[:RUNS_SHOWN]:
-        summary, metrics = run.summary, run.summary.metrics
-        cells = (cell_in(metrics, name, summary) for name in shown)
+        summary = run.summary
+        cells = (summary_text(name, [summary], cell) for name in shown)
         identity = (summary.run, names[point_name(run.plan)], summary.fabric, str(summary.seed), _ended(run))
         table.add_row(*identity, *cells, *((checks,) if last else ()))
     if len(done) > RUNS_SHOWN:

@@ -18,9 +18,8 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS, metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
-from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
-from splitbrain.experiments.measure.over_seeds import bounded
+from splitbrain.experiments.measure.over_seeds import statistic_name
 from splitbrain.experiments.measure.recording.fault_details import plain_detail
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
 from splitbrain.experiments.results.harms.cells.statements import untested_count
@@ -51,12 +50,10 @@ from splitbrain.experiments.results.overview.readings import (
     key_metrics,
     metric_text,
     summary_text,
-    value_in,
 )
-from splitbrain.experiments.results.overview.results import limits_text, named_metrics, state_word
+from splitbrain.experiments.results.overview.results import columns_of, limits_text, named_metrics, state_word
 from splitbrain.experiments.results.overview.user_rows import reason_rows
 from splitbrain.experiments.results.store import Expected, Summary
-from splitbrain.experiments.results.store.lag import lag_bound
 from splitbrain.experiments.results.store.summary import Effects, untested_line
 from splitbrain.experiments.results.store.what_ran import Runs, what_ran
 from splitbrain.experiments.text.amounts import PRECISE, share_text
@@ -155,21 +152,26 @@ def _costs_line(summary: Summary) -> str:
     """Stale reads, lost writes and the time without a leader, if the run has them."""
     metrics = summary.metrics
     costs = as_in_cells((*CONSISTENCY_METRICS, "writes_missing", "leaderless_ms"), [summary])
-    names = [name for name in key_metrics([metrics]) if name in costs and value_in(name, metrics) is not None]
+    names = [name for name in key_metrics([metrics]) if name in costs and name in metrics]
     if STALE_AGE in names and metrics[STALE_AGE] == 0:
         names.remove(STALE_AGE)
     return "  ".join(f"{title_of(name)}: {metric_text(name, [metrics], precise_value)}" for name in names)
 
 
-def print_metrics(out: Console, plan: Plan, summary: Summary, *, labels: bool = False) -> None:
-    """Print the metrics of a run by their identifiers, and why some have no value. With `labels`, that is all."""
-    named = named_metrics([plan])
-    table = plain_table("metric", "value", right=1)
-    for name in summary.metrics:
+def print_metrics(out: Console, variants: Mapping[str, Sequence[Run]], *, labels: bool = False) -> None:
+    """Print each variant's metrics by their identifiers, and why some have no value. With `labels`, that is all."""
+    runs = [run for of_variant in variants.values() for run in of_variant]
+    plans, columns = [run.plan for run in runs], columns_of(variants)
+    named = named_metrics(plans)
+    table = plain_table(statistic_name(max(map(len, columns), default=0)) or "metric", *variants, right=1)
+    for name in dict.fromkeys(name for run in runs for name in run.summary.metrics):
         if labels or (not MetricName.parse(name).labels and (name not in OF_OUTAGES or name in named)):
-            table.add_row(with_margin(name, name, [plan]), summary_text(name, [summary], precise_value))
+            table.add_row(
+                with_margin(name, name, plans), *(summary_text(name, side, precise_value) for side in columns)
+            )
     out.print(table)
-    print_lines(out, caveats.of_missing_values(summary.no_value, labelled=labels))
+    reasons = {name: reason for run in runs for name, reason in run.summary.no_value.items()}
+    print_lines(out, caveats.of_missing_values(reasons, labelled=labels))
 
 
 def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
@@ -260,13 +262,16 @@ def operations_table(plan: Plan, metrics: Mapping[str, float], *, summary: Summa
     if not metrics.get("unsent"):
         del columns["unsent"]
     table = plain_table("clients", *columns, right=1)
+
+    def text(name: str) -> str:
+        return summary_text(name, [summary], cell) if summary else metric_text(name, [metrics], cell)
+
     topology = topology_of(plan)
     regions = list(dict.fromkeys(topology.regions[client] for client in topology.clients))
     for region in regions:
-        label = f"[region={region}]"
-        table.add_row(region, *(cell_in(metrics, name + label, summary) for name in columns.values()))
+        table.add_row(region, *(text(f"{name}[region={region}]") for name in columns.values()))
     if len(regions) > 1:
-        table.add_row("all", *(cell_in(metrics, name, summary) for name in columns.values()), style="bold")
+        table.add_row("all", *map(text, columns.values()), style="bold")
     return table
 
 
@@ -344,13 +349,6 @@ def _statistics_line(summary: Summary) -> str:
     if summary.digest:
         parts.append(f"digest {summary.digest[:16]}")
     return "  ".join(parts)
-
-
-def cell_in(metrics: Mapping[str, float], name: str, summary: Summary | None) -> str:
-    """The `cell` of one of a run's metrics, marked if it is a lower bound, or open by the lag in its summary."""
-    is_bound = name in metrics and is_lower_bound(name, metrics)
-    word = lag_bound(name, [summary]) if summary else ""
-    return bounded(cell(name, metrics.get(name)), is_bound=is_bound, lag_bound=word)
 
 
 def cell(metric: str, value: float | None) -> str:

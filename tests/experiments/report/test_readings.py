@@ -5,9 +5,16 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain.compat.report_strips import strip
+from splitbrain.experiments.measure.metrics.reading import worst_outage
 from splitbrain.experiments.results.judge.claims import Measured
 from splitbrain.experiments.results.overview.formatting import precise_value, recovery_text
-from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, key_metrics, metric_text, over_runs
+from splitbrain.experiments.results.overview.readings import (
+    WORST_OUTAGE,
+    key_metrics,
+    metric_text,
+    over_runs,
+    regions_text,
+)
 from splitbrain.experiments.views.notebook.plots import spread
 from splitbrain.experiments.views.overview.claim_words import with_range
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
@@ -30,7 +37,8 @@ def outages(**regions_ms):
     ],
 )
 def test_the_outage_is_that_of_the_worst_region(runs, text):
-    assert metric_text(WORST_OUTAGE, runs, precise_value) == text
+    where = regions_text(map(worst_outage, runs))
+    assert f"{metric_text(WORST_OUTAGE, runs, precise_value)} {where}".rstrip() == text
 
 
 def test_only_runs_with_several_regions_have_a_worst_one():
