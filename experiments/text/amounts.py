@@ -53,7 +53,8 @@ def size_text(size_bytes: float, digits: int = 3) -> str:
 def share_text(share: float, digits: int = SHORT) -> str:
     """A share in percent: `37%`, `99.7%`, `0.02%`. Only an exact value is shown as 0% or 100%."""
     percent = share * 100
-    to_nearest_end = round(min(abs(percent), abs(100 - percent)), 9)  # 100 - 99.9 is a little less than 0.1
+    to_nearest_end = min(abs(percent), abs(100 - percent))
+    to_nearest_end = round(float(f"{to_nearest_end:.1g}"), 9)  # as it would be shown: 99.03% needs no decimal
     decimals = max(digits - 2, -floor(log10(to_nearest_end))) if to_nearest_end else 0
     return f"{percent:.{max(decimals, 0)}f}%"
 
