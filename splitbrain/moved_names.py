@@ -480,7 +480,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.views.report.distribution": ("compat.report_series",),
     "experiments.views.report.regions": ("compat.report_map",),
     "experiments.views.report.series": ("compat.report_series",),
-    "experiments.views.report.services": ("experiments.views.overview.services",),
+    "experiments.views.report.services": ("experiments.views.overview.services", "compat.report_services"),
     "experiments.views.report.side_sections": ("compat.report",),
     "experiments.views.report.surfaces": ("experiments.views.overview.surfaces",),
     "experiments.views.report.verdicts": ("compat.report",),

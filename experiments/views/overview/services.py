@@ -8,8 +8,8 @@ from splitbrain.experiments.define.plan.abilities import kind_of
 QUEUE, CALLS = "queue_p99_ms", "calls_made"
 _OUTCOMES = ("operations", "ok", "failed", "unknown_outcomes")
 _LATENCIES = ("latency_p50_ms", "latency_p99_ms")
-BY_SERVICE = (*_OUTCOMES, *_LATENCIES, QUEUE, "in_flight_max", "retries", CALLS)
-BY_CALLER = ("operations", "throughput_ops_s", "unanswered", *_LATENCIES)
+SERVICE_METRICS = (*_OUTCOMES, *_LATENCIES, QUEUE, "in_flight_max", "retries", CALLS)
+CALLER_METRICS = ("operations", "throughput_ops_s", "unanswered", *_LATENCIES)
 
 
 def shown_services(plan: Plan) -> list[str]:
@@ -22,8 +22,8 @@ def shown_services(plan: Plan) -> list[str]:
 
 
 def shown_metrics(plan: Plan, metrics: Mapping[str, float]) -> list[str]:
-    """Those of BY_SERVICE that a run can have. Only a service with workers has a queue."""
-    names = list(BY_SERVICE)
+    """Those of SERVICE_METRICS that a run can have. Only a service with workers has a queue."""
+    names = list(SERVICE_METRICS)
     if not kind_of(plan).can("read_messages"):
         names.remove(CALLS)
     if not any(f"{QUEUE}[service={service}]" in metrics for service in shown_services(plan)):

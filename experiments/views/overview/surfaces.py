@@ -26,7 +26,7 @@ class Surface(NamedTuple):
     axes: tuple[str, str]
     cells: Mapping[AxisValues, Sequence[float]]  # a value for each run, sorted
     figures: tuple[float, ...]  # the claimed values, sorted
-    runs: Mapping[AxisValues, Sequence[Metrics]]  # also those without a value
+    runs: Mapping[AxisValues, Sequence[Metrics]] = {}  # also those without a value; by default, only those of `cells`
 
     @property
     def title(self) -> str:
@@ -39,7 +39,8 @@ class Surface(NamedTuple):
 
     def words(self, place: AxisValues) -> str:
         """The median over the runs, and their range if they differ."""
-        return metric_text(self.metric, self.runs.get(place, ()), precise_value)
+        runs = self.runs.get(place) or [{self.metric: value} for value in self.cells.get(place, ())]
+        return metric_text(self.metric, runs, precise_value)
 
     def passed(self, place: AxisValues) -> int:
         """How many of the claimed values the cell's median reaches."""

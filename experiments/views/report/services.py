@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.recording.services import caller
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.amounts import PRECISE, number_text, share_text
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.overview.services import BY_CALLER, shown_metrics, shown_services
+from splitbrain.experiments.views.overview.services import CALLER_METRICS, shown_metrics, shown_services
 from splitbrain.experiments.views.report.call_graph import Arrow, Box, picture
 from splitbrain.experiments.views.report.elements import folded, titled
 from splitbrain.experiments.views.report.markup import Child, Markup, h
@@ -54,7 +54,7 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     arrows = [(edge.box, edge.service, _arrow_label(edge, metrics)) for edge in edges]
     columns = shown_metrics(plan, metrics)
     services = [[name, *_cells(metrics, columns, f"[service={name}]")] for name in shown_services(plan)]
-    callers = [[f"{edge.caller} → {edge.service}", *_cells(metrics, BY_CALLER, edge.label)] for edge in edges]
+    callers = [[f"{edge.caller} → {edge.service}", *_cells(metrics, CALLER_METRICS, edge.label)] for edge in edges]
     about = "Requests after the warm-up, from clients and from other services. A latency is what the caller saw."
     return titled(
         "Services",
@@ -62,7 +62,7 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
         h("div", picture(boxes, arrows), cls="calls-wide"),
         steps(boxes, arrows, saturation),
         table(["service", *map(title_of, columns)], services, figures=1),
-        folded("By caller", table(["caller and service", *map(title_of, BY_CALLER)], callers, figures=1)),
+        folded("By caller", table(["caller and service", *map(title_of, CALLER_METRICS)], callers, figures=1)),
     )
 
 

@@ -6,10 +6,10 @@ from rich.table import Table
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.views.overview.services import BY_SERVICE, shown_metrics, shown_services
+from splitbrain.experiments.views.overview.services import SERVICE_METRICS, shown_metrics, shown_services
 from splitbrain.experiments.views.terminal.output import plain_table
 
-COLUMNS = {f"{title_of(name)} ms" if name.endswith("_ms") else title_of(name): name for name in BY_SERVICE}
+COLUMNS = {f"{title_of(name)} ms" if name.endswith("_ms") else title_of(name): name for name in SERVICE_METRICS}
 
 
 def services_table(plan: Plan, metrics: Mapping[str, float], cell: Callable[[str, float | None], str]) -> Table | None:
