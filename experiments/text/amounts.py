@@ -50,13 +50,18 @@ def size_text(size_bytes: float, digits: int = 3) -> str:
     return _in_largest_unit(size_bytes, _SIZE_UNITS, digits)
 
 
-def share_text(share: float, digits: int = SHORT) -> str:
-    """A share in percent: `37%`, `99.7%`, `0.02%`. Only an exact value is shown as 0% or 100%."""
+def share_text(share: float, digits: int = SHORT, *, keeps_zeros: bool = False) -> str:
+    """A share in percent: `37%`, `99.7%`, `0.02%`. Only an exact value is shown as 0% or 100%.
+
+    Args:
+        keeps_zeros: write `98.00%`, which lines up in a column with `97.85%`.
+    """
     percent = share * 100
     to_nearest_end = min(abs(percent), abs(100 - percent))
     to_nearest_end = round(float(f"{to_nearest_end:.1g}"), 9)  # as it would be shown: 99.03% needs no decimal
     decimals = max(digits - 2, -floor(log10(to_nearest_end))) if to_nearest_end else 0
-    return f"{percent:.{max(decimals, 0)}f}%"
+    number = f"{percent:.{decimals}f}" if keeps_zeros else _with_decimals(percent, decimals)
+    return f"{number}%"
 
 
 def number_text(value: float, digits: int = SHORT) -> str:

@@ -88,5 +88,5 @@ def test_what_broke_has_the_notes_of_a_single_run(tmp_path: Path, monkeypatch: p
         summary = make_run(tmp_path, number, group="g", metrics=metrics, ok=False, notes=("a host was lost",)) / SUMMARY
         summary.write_text(json.dumps(json.loads(summary.read_text()) | {"expect": missed}))
     text = shown(tmp_path)
-    assert "(run 00000000: measured 50.00%; 40 operations were never sent, as all clients were busy: with more" in text
+    assert "(run 00000000: measured 50%; 40 operations were never sent, as all clients were busy: with more" in text
     assert text.count("note on run 00000000: a host was lost") == 1

@@ -53,6 +53,11 @@ def test_an_amount_has_the_largest_unit_that_it_fills(value, unit, short, precis
     assert (amount_text(value, unit), amount_text(value, unit, PRECISE)) == (short, precise)
 
 
+def test_shares_for_a_column_keep_their_decimals_unless_they_are_none_or_all():
+    texts = [share_text(share, PRECISE, keeps_zeros=True) for share in (0, 0.9785, 0.98, 1)]
+    assert texts == ["0%", "97.85%", "98.00%", "100%"]
+
+
 def test_a_rough_length_is_rounded_more_as_it_grows():
     texts = [time_text(length_ms, ROUGH) for length_ms in (2.14, 94, 96, 254, 990, 9_940, 10_400)]
     assert texts == ["2.1 ms", "94 ms", "0.1 s", "0.3 s", "1 s", "9.9 s", "10 s"]

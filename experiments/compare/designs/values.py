@@ -107,5 +107,5 @@ class DesignColumn(NamedTuple):
 def metric_text(name: str, number: float) -> str:
     """A metric's value with its unit. Availabilities often differ by less than 0.01, so they get a decimal."""
     if name == ANSWERED:
-        return share_text(number, digits=3)
+        return share_text(number, digits=3, keeps_zeros=True)
     return short_value(name, number)

@@ -357,7 +357,7 @@ def cell(metric: str, value: float | None) -> str:
         return ""
     unit = metric_definition(metric).unit
     if unit == "share":
-        return share_text(value, PRECISE)
+        return share_text(value, PRECISE, keeps_zeros=True)
     if value == int(value) and (unit == "count" or value == 0):
         return f"{int(value):,}"
     is_fraction = unit == "count" and abs(value) < 1  # a mean of counts may lie below one

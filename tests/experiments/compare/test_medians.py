@@ -74,9 +74,7 @@ def test_seeds_that_fall_into_groups_by_their_first_leader_are_named_instead_of_
     (row,) = comparison.shown
     assert result(comparison).endswith("decide availability, because their first leaders are in different regions.")
     assert verdicts_of(comparison)[0].to_json()["undecided"] == ["answered"]
-    assert "on old it depends on the first leader's region: 85.00% from us (2 runs), 94.00% from eu" in words.remark(
-        row
-    )
+    assert "on old it depends on the first leader's region: 85% from us (2 runs), 94% from eu" in words.remark(row)
     assert row.needed is None
 
 

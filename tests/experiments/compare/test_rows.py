@@ -114,7 +114,7 @@ class TestWords:
         )
         found = row(compare_sides([Runs("a", a), Runs("b", b)], metrics=["latency_p99_ms"]), "latency_p99_ms")
         assert found.word == word
-        assert ("40.00% on b" in found.note) == (answered == 0.6)
+        assert ("40% on b" in found.note) == (answered == 0.6)
 
     @pytest.mark.parametrize(
         ("metric", "answered", "word"),
