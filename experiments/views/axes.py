@@ -37,9 +37,9 @@ class Axis(NamedTuple):
         return f"{self.position(value):.2f}%"
 
 
-def category_axis(parts: int) -> Axis:
+def category_axis(parts: int, *, start: float = 0, end: float = 100) -> Axis:
     """An axis of so many equal parts, which maps an index to the middle of its part."""
-    return Axis(-0.5, parts - 0.5)
+    return Axis(-0.5, parts - 0.5, start, end)
 
 
 def is_wide(low: float, high: float) -> bool:

@@ -38,9 +38,6 @@ REASONS = 10
 STORY = (("at", None), ("what happened", None))
 CHECKS = ("check", "passed", "passed", "did not pass")
 EXPECTATIONS = ("expectation", "passed", "passed", "did not pass")
-SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10
-CLOSE = (0.7, 0.8, 0.9, 0.95, 0.98, 1.02, 1.05, 1.1, 1.2, 1.5, 3.0)
-RATIOS = sorted({*CLOSE, *(digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5))})
 value_of = measured_text
 
 

@@ -1,7 +1,7 @@
 """A comparison on a page: its verdict, and what changed by how much, with what confidence, and at which percentile."""
 
 from collections.abc import Callable, Sequence
-from math import log
+from math import exp, log
 
 from splitbrain.experiments.compare import words as wording
 from splitbrain.experiments.compare.answer import verdict as answer
@@ -13,9 +13,9 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.text.amounts import PRECISE, time_text
-from splitbrain.experiments.views.axes import Axis
+from splitbrain.experiments.views.axes import Axis, category_axis
 from splitbrain.experiments.views.report import verdicts
-from splitbrain.experiments.views.report.elements import caveat, folded, note, remark
+from splitbrain.experiments.views.report.elements import caveat, folded, grid_line, note, remark, scrollable
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import collapsed
 from splitbrain.experiments.views.report.users_view import every_user
@@ -37,6 +37,11 @@ BANNERS: dict[Outcome, tuple[State, str]] = {
 }  # of several sides' outcomes, the first is shown
 FOREST_PX = 220
 FOREST_EDGES = (1.05, 1.1, 1.25, 1.5, 2.0, 4.0, 10.0, 100.0)  # the ratios at which an axis may end
+SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10
+
+CLOSE = (0.7, 0.8, 0.9, 0.95, 0.98, 1.02, 1.05, 1.1, 1.2, 1.5, 3.0)
+RATIOS = sorted({*CLOSE, *(digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5))})
+"""Candidate ratios for the grid lines of the shift function's axis."""
 
 
 def sides_text(comparison: Comparison) -> str:
@@ -133,10 +138,9 @@ def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str, plans:
     cells: list[list[Child]] = []
     for row in rows:
         name = with_margin(title_of(row.name), row.name, plans), remark(wording.remark(row))
-        change, interval = wording.change(row), wording.interval(row)
-        forest = _forest(row, edge, change=change, interval=interval, state=STATES.get(row.word, "plain"))
         values = [(cell.value, remark(cell.range)) for cell in wording.cells(row)]
-        cells.append([name, _word(wording.assessment(row)), *values, change, interval, forest])
+        change = wording.change(row), wording.interval(row), _forest(row, edge)
+        cells.append([name, _word(wording.assessment(row)), *values, *change])
     head = ["metric", "", comparison.title("a"), comparison.title(of), "change", "95% interval", ""]
     return table(head, cells, figures=2, stack=True)
 
@@ -145,58 +149,105 @@ def _word(text: str) -> Markup:
     return word(STATES[text] == "ok", yes=text, no=text) if text in STATES else h("span", text, cls="still")
 
 
-def _edge(rows: Sequence[MetricRow | ShiftRow]) -> float:
+def _edge(rows: Sequence[MetricRow]) -> float:
     """The ratio at the right edge of the axis, just large enough for the rows. The left edge is its inverse."""
     ratios = (value for row in rows for value in (row.ratio, row.low, row.high) if value is not None and value > 0)
     greatest = max((abs(log(value)) for value in ratios), default=0.0)
     return next((edge for edge in FOREST_EDGES if greatest <= log(edge)), FOREST_EDGES[-1])
 
 
-def _forest(row: MetricRow | ShiftRow, edge: float, *, change: str, interval: str, state: str) -> Markup | str:
-    """The ratio with its interval on a logarithmic axis; the line in the middle is no change.
-
-    `change` and `interval` are the texts beside it. What has no text is not drawn.
-    """
-    if row.ratio is None or row.ratio <= 0 or not change:
+def _forest(row: MetricRow, edge: float) -> Markup | str:
+    """The ratio with its interval on a logarithmic axis; the line in the middle is no change."""
+    if row.ratio is None or row.ratio <= 0 or not wording.change(row):
         return ""
     x = Axis(1 / edge, edge, start=0.03 * FOREST_PX, end=0.97 * FOREST_PX, is_logarithmic=True)
     middle = FOREST_PX / 2
     parts = [h("line", x1=middle, x2=middle, y1=0, y2=22, cls="middle-line")]
-    if row.low is not None and row.high is not None and interval:
+    if row.low is not None and row.high is not None and wording.interval(row):
         parts.append(h("line", x1=x.px(row.low), x2=x.px(row.high), y1=11, y2=11, cls="interval-line"))
     parts.append(h("circle", cx=x.px(row.ratio), cy=11, r=4.5))
-    label = f"{change} {interval}".strip()
+    label = f"{wording.change(row)} {wording.interval(row)}".strip()
+    state = STATES.get(row.word, "plain")
     return h("svg", parts, width=FOREST_PX, height=22, role="img", aria_label=label, cls=f"forest {state}")
 
 
 def _shift(comparison: Comparison) -> Markup:
     """The shift function: the change at each percentile of the latencies (Rousselet and others, 2017)."""
     introduction = (
-        "Each row is a percentile of the latency of answered operations: how much longer or shorter it is than in "
-        f"{comparison.title('a')}, with its own 95% interval. The dotted line is no change, and right is slower. "
-        "If the dots lie below each other, all operations changed alike."
+        "Each point is a percentile of the latency of answered operations: how much longer or shorter it is than in "
+        f"{comparison.title('a')}, with its own 95% interval. On a level line all operations changed alike, on a "
+        "rising one the slow ones."
     )
-    return h("div", h("p", introduction, cls="lead"), _headed(comparison, _shift_table))
+    pictures = [
+        h("figure", h("figcaption", h("h3", _against(part, of))), _shift_picture(rows))
+        for part, of in comparison.tables
+        if (rows := wording.shown_shift(part, of))
+    ]
+    if len(comparison.tables) >= NAMED_SIDES:  # so many would fill the screen
+        pictures = [folded("The chart of each side", pictures)]
+    as_table = folded("The same as a table", _headed(comparison, _shift_table))
+    return h("div", h("p", introduction, cls="lead"), pictures, as_table)
 
 
-def _shift_table(comparison: Comparison, of: str) -> Markup | None:
-    """One side's percentiles with their intervals, drawn on one axis."""
-    rows = wording.shown_shift(comparison, of)
-    edge = _edge(rows)
-    cells: list[list[Child]] = []
-    for row in rows:
-        values = (spread.text(_ms) if spread else "" for spread in (row.spread_a, row.spread_b))
-        change, interval = wording.relative(row.ratio), ""
-        if row.low is not None and row.high is not None:
-            interval = f"{wording.relative(row.low)} to {wording.relative(row.high)}"
-        forest = _forest(row, edge, change=change, interval=interval, state="plain")
-        cells.append([f"p{row.per_mille / 10:g}", *values, change, interval, forest])
-    head = ["percentile", comparison.title("a"), comparison.title(of), "change", "95% interval", ""]
-    return table(head, cells, figures=1, stack=True) if cells else None
+def _shift_picture(rows: Sequence[ShiftRow]) -> Markup:
+    ends = [value for row in rows for value in (row.ratio, row.low, row.high) if value is not None and value > 0]
+    low, high = min(log(min(ends)), -0.02), max(log(max(ends)), 0.02)
+    padding = (high - low) * 0.08
+    x = category_axis(len(rows), start=SHIFT_LEFT, end=SHIFT_WIDTH - SHIFT_RIGHT)
+    y = Axis(exp(low - padding), exp(high + padding), start=SHIFT_HEIGHT - 34, end=10, is_logarithmic=True)
+    parts: list[Child] = [_shift_grid(y)]
+    line = "".join(f"{'L' if index else 'M'}{x.px(index)} {y.px(row.ratio)}" for index, row in enumerate(rows))
+    for index, row in enumerate(rows):
+        at = x.px(index)
+        if row.low is not None and row.high is not None and row.low > 0:
+            parts.append(h("line", x1=at, x2=at, y1=y.px(row.low), y2=y.px(row.high), cls="interval-line"))
+        title = h("title", f"{_percentile(row.per_mille)}: {_ms(row.a)} to {_ms(row.b)}, {wording.relative(row.ratio)}")
+        parts.append(h("circle", title, cx=at, cy=y.px(row.ratio), r=5))
+        parts.append(h("text", _percentile(row.per_mille), x=at, y=SHIFT_HEIGHT - 12, cls="middle"))
+    parts.append(h("path", d=line, cls="line", style="stroke:var(--series-1)"))
+    label = "Change of each percentile; the table below has the values"
+    svg = h("svg", parts, viewBox=f"0 0 {SHIFT_WIDTH} {SHIFT_HEIGHT}", role="img", aria_label=label, cls="shift")
+    return scrollable("Change in latency by percentile", svg)
+
+
+def _shift_grid(y: Axis) -> Markup:
+    """Grid lines at round ratios, skipping those that would be too close. The dotted line marks no change."""
+    inside = [ratio for ratio in RATIOS if y.low <= ratio <= y.high]
+    elements, last = [], float("inf")
+    for ratio in inside:
+        at = y.position(ratio)
+        if ratio != 1.0 and (last - at < 22 or abs(at - y.position(1.0)) < 22):
+            continue
+        last = at
+        cls = "middle-line" if ratio == 1.0 else "grid-line"
+        text = "no change" if ratio == 1.0 else _round(ratio)
+        elements.append(grid_line(y.px(ratio), text, left=SHIFT_LEFT, right=SHIFT_WIDTH - SHIFT_RIGHT, cls=cls))
+    return h("g", elements)
+
+
+def _round(ratio: float) -> str:
+    """A ratio on an axis, as a change in whole per cent."""
+    return wording.relative(round(ratio, 2)).replace(".0%", "%")
+
+
+def _percentile(per_mille: int) -> str:
+    return f"p{per_mille / 10:g}"
 
 
 def _ms(value: float) -> str:
     return time_text(value, PRECISE)
+
+
+def _shift_table(comparison: Comparison, of: str) -> Child:
+    cells: list[list[Child]] = []
+    for row in wording.shown_shift(comparison, of):
+        values = (spread.text(_ms) if spread else "" for spread in (row.spread_a, row.spread_b))
+        interval = ""
+        if row.low is not None and row.high is not None:
+            interval = f"{wording.relative(row.low)} to {wording.relative(row.high)}"
+        cells.append([_percentile(row.per_mille), *values, wording.relative(row.ratio), interval])
+    head = ["percentile", comparison.title("a"), comparison.title(of), "change", "95% interval"]
+    return table(head, cells, figures=1) if cells else None
 
 
 def _differences(comparison: Comparison) -> Markup:

@@ -31,3 +31,9 @@ def caveat(text: str) -> Markup:
 def remark(text: Child) -> Markup | None:
     """A second line in a cell of a table; None without a text."""
     return h("span", text, cls="more") if text else None
+
+
+def grid_line(y: float, label: str, *, left: float = 0, right: float | str = "100%", cls: str = "grid-line") -> Markup:
+    """A horizontal line of a chart, with its label on the left. Numbers are pixels."""
+    line = h("line", x1=left, x2=right, y1=y, y2=y, cls=cls)
+    return h("g", line, h("text", label, x=left - 8, y=round(y + 4, 1), text_anchor="end"))

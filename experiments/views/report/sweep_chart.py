@@ -13,7 +13,7 @@ from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.axes import Axis, category_axis, is_wide, linear_ticks, logarithmic_ticks
-from splitbrain.experiments.views.report.elements import folded, note
+from splitbrain.experiments.views.report.elements import folded, grid_line, note
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import table
 
@@ -110,12 +110,6 @@ def vertical_axis(
     else:
         ticks = linear_ticks(low, high)
     return ticks, Axis(ticks[0], ticks[-1], start=height_px, end=0, is_logarithmic=is_logarithmic)
-
-
-def grid_line(y: float, label: str) -> Markup:
-    """A horizontal line at `y` pixels, with its label on the left."""
-    line = h("line", x1=0, x2="100%", y1=y, y2=y, cls="grid-line")
-    return h("g", line, h("text", label, x=-8, y=round(y + 4, 1), text_anchor="end"))
 
 
 def _labels(x: Mapping[str, str], height_px: int) -> tuple[list[Markup], int]:

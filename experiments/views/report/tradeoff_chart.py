@@ -7,10 +7,10 @@ from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import STALE
 from splitbrain.experiments.views.axes import Axis, linear_ticks
 from splitbrain.experiments.views.overview.tradeoff import LATENCY, Point, chart_points
-from splitbrain.experiments.views.report.elements import note, titled
+from splitbrain.experiments.views.report.elements import grid_line, note, titled
 from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.page import Section
-from splitbrain.experiments.views.report.sweep_chart import HEIGHT_PX, grid_line, vertical_axis
+from splitbrain.experiments.views.report.sweep_chart import HEIGHT_PX, vertical_axis
 
 TITLE = "Latency against staleness"
 LINE_PX = 15

@@ -14,7 +14,7 @@ from splitbrain.experiments.views.axes import Axis, category_axis, linear_ticks,
         (Axis(-1, 3, start=240, end=0), {-1: 240, 0: 180, 3: 0}),
         (Axis(0.1, 1000, is_logarithmic=True), {1: 25, 100: 75, 0: 0, -1: 0}),
         (Axis(7, 7), {7: 50, 8: 50}),
-        (category_axis(2), {0: 25, 1: 75}),
+        (category_axis(2, start=100, end=500), {0: 200, 1: 400}),
     ],
 )
 def test_where_values_lie(axis, positions):

@@ -20,7 +20,6 @@ const CHART_KINDS = [
   { chart: "div:has(> .scroll > .harms .cell-chart)", title: "Harms", button: ".harm-legend" },
   { chart: ".spacetime [data-part=frame]", around: ".spacetime", keys: "[data-part=kinds] [aria-pressed=true]" },
   { chart: ".tips", around: "section", keys: ".tip-keys .key" },
-  { chart: "#shift .scroll", title: "Change of each percentile" },
   { chart: ".scroll:has(.forest)", title: "Change of each metric" },
   { chart: ".intervals, .scroll:has(> .calls, > .matrix)" },
 ];
