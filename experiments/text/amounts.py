@@ -57,6 +57,8 @@ def share_text(share: float, digits: int = SHORT, *, keeps_zeros: bool = False) 
         keeps_zeros: write `98.00%`, which lines up in a column with `97.85%`.
     """
     percent = share * 100
+    if not isfinite(percent):
+        return f"{percent}%"
     to_nearest_end = min(abs(percent), abs(100 - percent))
     to_nearest_end = round(float(f"{to_nearest_end:.1g}"), 9)  # as it would be shown: 99.03% needs no decimal
     decimals = max(digits - 2, -floor(log10(to_nearest_end))) if to_nearest_end else 0

@@ -8,6 +8,8 @@ from support.command import TWO, splitbrain, write
 from support.stores.made_store import make_run
 
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.overview.results import expectation_results
+from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.index import SUMMARY
 
 FIGURES = dict.fromkeys(("availability", "downtime_ms"), 0.5)
@@ -90,3 +92,10 @@ def test_what_broke_has_the_notes_of_a_single_run(tmp_path: Path, monkeypatch: p
     text = shown(tmp_path)
     assert "(run 00000000: measured 50%; 40 operations were never sent, as all clients were busy: with more" in text
     assert text.count("note on run 00000000: a host was lost") == 1
+
+
+def test_an_expectation_that_the_file_repeats_counts_once_in_a_run(tmp_path: Path) -> None:
+    met = {"text": "availability >= 50%", "holds": True, "value": 0.5}
+    summary = make_run(tmp_path, 0, group="g", metrics={"availability": 0.5}) / SUMMARY
+    summary.write_text(json.dumps(json.loads(summary.read_text()) | {"expect": [met, met]}))
+    assert expectation_results([open_run(summary.parent).summary]) == {"availability >= 50%": ["passed"]}

@@ -43,6 +43,7 @@ def test_a_share_between_none_and_all_never_reads_as_either(share, digits):
         (1, "share", "100%", "100%"),
         (0.99999, "share", "99.999%", "99.999%"),
         (0.9903, "share", "99%", "99.03%"),
+        (float("inf"), "share", "inf%", "inf%"),
         (0.37254, "share", "37%", "37.25%"),
         (1_234, "bytes", "1.2 kB", "1.234 kB"),
         (48.25, "ops/s", "48/s", "48.25/s"),

@@ -122,7 +122,9 @@ def runs_in_shared_cells(tables: Mapping[str, Survival]) -> set[str]:
 
 def _shared_cells(tables: Mapping[str, Survival]) -> Iterator[tuple[str, str, Outcome, Outcome]]:
     """Each cell that a side shares with the baseline: the side's letter, its name, the baseline's and the side's."""
-    for letter, table in list(tables.items())[1:]:
+    for letter, table in tables.items():
+        if letter == BASELINE:
+            continue
         with_design = not _are_single_designs([tables[BASELINE], table])
         side_cells = _cells_by_name(table, with_design=with_design)
         for name, baseline_cell in _cells_by_name(tables[BASELINE], with_design=with_design).items():

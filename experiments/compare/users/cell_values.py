@@ -118,9 +118,8 @@ class RunValues:
         parts = []
         for group, span in product(self.groups(cell.crowd), self.spans(cell.period)):
             requests = self.table.requests[group].due_in(span)
-            if (
-                cell.measure is measures.MEAN and span.end_ns < self.table.span.end_ns
-            ):  # not those that a fault found open
+            if cell.measure is measures.MEAN and span.end_ns < self.table.span.end_ns:
+                # A request that the next fault found open would raise the mean of the time before it.
                 requests = requests.where(requests.ended_ns <= span.end_ns)
             parts.append(requests)
         return merged(parts)

@@ -33,9 +33,8 @@ class Sample(NamedTuple):
     values: Values  # in the unit of the cell's measure
     levels: Values  # the same on the scale that all measures share (`measures.py`)
     change: float  # of the mean, in levels; a loss is positive
-    is_of_all_users: bool = (
-        False  # whether it covers all time, and no sample of its measure that does has a wider crowd
-    )
+    # Whether it covers all time, and no sample of its measure that does has a wider crowd.
+    is_of_all_users: bool = False
 
     @property
     def measure(self) -> Measure:

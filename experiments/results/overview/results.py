@@ -271,8 +271,9 @@ def expectation_results(summaries: Iterable[Summary]) -> dict[str, list[str]]:
     """For each expectation that is not part of a check's result, its result in each run that has it."""
     results: dict[str, list[str]] = {}
     for summary in summaries:
-        for line in other_expectations(summary.verdicts, summary.expect):
-            results.setdefault(line.text, []).append(result_word(line.holds))
+        holds_by_text = {line.text: line.holds for line in other_expectations(summary.verdicts, summary.expect)}
+        for text, holds in holds_by_text.items():  # a file may repeat a line
+            results.setdefault(text, []).append(result_word(holds))
     return results
 
 

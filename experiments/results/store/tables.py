@@ -267,9 +267,8 @@ def _reaches(path: Path) -> tuple[Reaches, Reaches]:
     index, commits = "max((fields->>'index')::BIGINT)", f"{parquet.FILE} WHERE kind = 'Committed'"
     waits = f"{parquet.FILE} WHERE kind = 'FinalPhaseEntered' AND (fields->>'step') = 'wait'"
     before_wait = f"{index} FILTER (time_ns < (SELECT max(time_ns) FROM {waits}))"
-    rows = list(
-        rows_in(path, f"SELECT node, {index}, {before_wait} FROM {commits} GROUP BY node", parquet.exactly(path))
-    )
+    query = f"SELECT node, {index}, {before_wait} FROM {commits} GROUP BY node"
+    rows = list(rows_in(path, query, parquet.exactly(path)))
     at_the_end = {node: reach for node, reach, _ in rows}
     return at_the_end, {node: reach for node, _, reach in rows if reach is not None}
 
@@ -289,9 +288,12 @@ def read_events(
 
     Raises: UnreadableTable, as soon as something can't be read; KeyError for an event that no actor of the run emits.
     """
-    kinds, query = _by_tag(events), f"SELECT time_ns, node, kind, fields FROM {parquet.FILE} WHERE {where}"
-    of_kinds, values = ("", []) if only is None else ("AND list_contains(?, kind)", [list(map(tag_of, only))])
-    for time_ns, node, tag, fields in rows_in(folder / EVENTS, f"{query} {of_kinds}", *values):
+    kinds, query = _by_tag(events), f"SELECT time_ns, node, kind, fields FROM {parquet.FILE} WHERE ({where})"
+    values = []
+    if only is not None:
+        query += " AND list_contains(?, kind)"
+        values.append(list(map(tag_of, only)))
+    for time_ns, node, tag, fields in rows_in(folder / EVENTS, query, *values):
         yield Entry(time_ns, node, msgspec.convert([tag, *from_json(fields).values()], kinds[tag], str_keys=True))
 
 

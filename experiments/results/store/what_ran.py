@@ -12,7 +12,6 @@ from typing import NamedTuple, TypeAlias
 import msgspec
 
 from splitbrain.actors.workload import Workload, preload_of
-from splitbrain.chaos.words import share_words
 from splitbrain.cluster.models.latency import UNNAMED_REGION, zones_among
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.define.plan import Plan, point_name
@@ -21,6 +20,7 @@ from splitbrain.experiments.define.plan.layout import servers_by_region, shares_
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.store.summary import Summary
+from splitbrain.experiments.text.amounts import PRECISE, share_text
 from splitbrain.experiments.text.lists import joined
 from splitbrain.experiments.text.plurals import counted
 
@@ -237,7 +237,7 @@ def _users(plan: Plan, workloads: Mapping[str, Workload]) -> str:
     """The regions of all users, or of each workload's if they differ."""
     places: dict[str, list[str]] = {}
     for name, workload in workloads.items():
-        shares = {region: share_words(share) for region, share in shares_of(plan, workload).items()}
+        shares = {region: share_text(share, PRECISE) for region, share in shares_of(plan, workload).items()}
         if where := _in_regions(shares):
             places.setdefault(where, []).append(name)
     return "; ".join((", ".join(names) if len(places) > 1 else "users") + where for where, names in places.items())

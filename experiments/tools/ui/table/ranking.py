@@ -49,9 +49,9 @@ def doubts_about(rows: Sequence[Row], everything: Sequence[Entry], *, are_rivals
             most_answered = max(most_answered, row.value(ANSWERED) or 0)
     for row in rows:
         answered = row.value(ANSWERED)
-        if answered is not None and answers_too_few(
-            answered, most_answered, by_share=FAR_FEWER_SHARE, or_exactly=False
-        ):
+        if answered is None:
+            continue
+        if answers_too_few(answered, most_answered, by_share=FAR_FEWER_SHARE, or_exactly=False):
             doubts.setdefault(row.first.folder, f"{TOO_FEW} {answered:.0%}")
     return doubts
 
