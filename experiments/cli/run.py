@@ -310,7 +310,11 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
     elif not is_complete:
         document["error"], code = "interrupted", INTERRUPTED
     has_screen = is_full or not failed  # the error has been printed, and tables would read as a verdict on the system
-    ending = ending_of(finished) if has_screen and not is_json_output() else NO_ENDING
+    try:
+        ending = ending_of(finished) if has_screen and not is_json_output() else NO_ENDING
+    except KeyboardInterrupt:  # the runs keep their cases in the JUnit file
+        print_to_stderr("interrupted")
+        has_screen, code = False, INTERRUPTED
 
     def view(out: "Console") -> None:
         from splitbrain.experiments.results.harms.runs import Run

@@ -1,16 +1,22 @@
 """What `run` and `show` print of several runs, in a terminal of 80 columns."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
 from support.command import TWO, splitbrain, write
 from support.stores.made_store import make_run
 
+from splitbrain.experiments.compare.designs import of_group
+from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.results import expectation_results
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.index import SUMMARY
+from splitbrain.experiments.views.report.side_sections import distribution
+from splitbrain.experiments.views.tables.grid import grid
 
 FIGURES = dict.fromkeys(("availability", "downtime_ms"), 0.5)
 FIGURES |= dict.fromkeys(("longest_outage_ms", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms"), 12345.6)
@@ -99,3 +105,34 @@ def test_an_expectation_that_the_file_repeats_counts_once_in_a_run(tmp_path: Pat
     summary = make_run(tmp_path, 0, group="g", metrics={"availability": 0.5}) / SUMMARY
     summary.write_text(json.dumps(json.loads(summary.read_text()) | {"expect": [met, met]}))
     assert expectation_results([open_run(summary.parent).summary]) == {"availability >= 50%": ["passed"]}
+
+
+def test_an_interrupt_during_the_comparison_keeps_the_cases_of_the_runs(tmp_path, monkeypatch):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(of_group, "compare_designs", interrupt)
+    said = splitbrain("run", write(tmp_path, TWO), "--junit", tmp_path / "cases.xml", store=tmp_path / "runs")
+    assert (said.code, said.out) == (130, "")
+    assert (tmp_path / "cases.xml").read_text().count(" on sim, seed ") == 4
+
+
+def test_faults_last_exactly_as_long_as_the_earliest_step_says(tmp_path):
+    steps = "[{at: 2s, for: 300ms, pause: n1}, {at: 500ms, for: 1250ms, pause: n2}]"
+    file = "name: two\nsystem: raft\ncluster: {nodes: 3}\nworkload: {register: {rate: 5/s}}\nduration: 3s\n"
+    said = splitbrain("run", write(tmp_path, file + f"scenarios: {{paused: {steps}}}\n"), store=tmp_path / "runs")
+    assert "; faults last 1.25 s" in said.out
+
+
+def test_shares_that_hardly_differ_stand_close_together_on_a_page(tmp_path):
+    shares = (0.999, 0.9999)
+    runs = [open_run(make_run(tmp_path, n, metrics={"availability": share})) for n, share in enumerate(shares)]
+    first, second = map(float, re.findall(r'cx="([\d.]+)%"', distribution([Runs("a", runs)], "availability")))
+    assert 0 < second - first < 5
+
+
+def test_results_that_all_variants_share_break_only_between_each_other():
+    titles = ("availability", "latency p50", "time without a leader")
+    rows = [Row(title, title, (VariantCell("5 ms"),) * 4) for title in titles]
+    lines = [line.plain for line in grid("", list("abcd"), rows, 40)[1:]]
+    assert lines == ["in all: availability 5 ms;", "  latency p50 5 ms;", "  time without a leader 5 ms"]

@@ -35,10 +35,12 @@ def median_row(metric: str, name: str, dots: Sequence[Dot]) -> ChartRow:
     return ChartRow(name, dots, values.median, values.text(partial(precise_value, metric)))
 
 
-def row_chart(metric: str, rows: Sequence[ChartRow], *, label: str) -> Markup:
-    """The rows above their common axis. `metric` gives the unit, and `label` is for screen readers."""
+def row_chart(metric: str, rows: Sequence[ChartRow], *, label: str, least_span: float = 0) -> Markup:
+    """The rows above their common axis, which covers at least `least_span`. `label` is for screen readers."""
     numbers = [dot.value for row in rows for dot in row.dots if dot.value is not None]
     numbers += [row.value for row in rows if row.value is not None]
+    if max(numbers, default=0) > 0.5:  # an axis of lower values begins at 0
+        numbers.append(max(numbers) - least_span)
     ticks, upright = vertical_axis(numbers or [0], is_share=metric_definition(metric).unit == "share")
     x = upright._replace(start=0, end=100)
     labelled_ticks = ticks[:: ceil(len(ticks) / MOST_TICK_LABELS)]

@@ -7,7 +7,7 @@ from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.compare.users.stored_tables import tables_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics import METRICS, metric_definition
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.measure.over_seeds import bounded, statistic_name
@@ -148,7 +148,10 @@ def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
 def distribution(columns: Sequence[Runs], metric: str) -> Markup:
     """A metric's values, a row for each variant."""
     rows = [median_row(metric, name, [_dot(run, metric) for run in runs]) for name, runs in columns]
-    return row_chart(metric, rows, label=f"{title_of(metric)} of each run")
+    definition = metric_definition(metric)
+    # A difference that does not matter must not look large. Only the axis of a share may begin above 0.
+    least_span = 10 * definition.least if definition.unit == "share" else 0
+    return row_chart(metric, rows, label=f"{title_of(metric)} of each run", least_span=least_span)
 
 
 def _dot(run: StoredRun, metric: str) -> Dot:

@@ -1,11 +1,11 @@
 """The texts around the table that all views share."""
 
-from collections import Counter
-
+from splitbrain.actors.settings import MS
 from splitbrain.chaos.words import time_words
 from splitbrain.experiments.results.store.what_ran import machine_lines, what_ran, what_ran_in_short
 from splitbrain.experiments.results.survival.names import as_design
 from splitbrain.experiments.results.survival.table import Survival
+from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.heads import first_leaders, head
 
@@ -30,16 +30,18 @@ def facts(table: Survival, width: int | None = None) -> list[str]:
 
 
 def _fault_length_text(table: Survival) -> str:
-    """`faults last 10 s` or `most faults last 10 s`, by the first step of each run; empty unless most runs agree."""
-    steps = [plan.chaos[0] for plan, _ in table.runs if plan.chaos]
-    lengths_ns = [step.for_ns for step in steps if step.for_ns and step.shortest_ns is None and not step.until]
-    if not lengths_ns:
-        return ""
-    usual_ns, count = Counter(lengths_ns).most_common(1)[0]
-    if 2 * count <= len(steps):
-        return ""
-    text = f"faults last {time_words(usual_ns)}"
-    return text if count == len(steps) else f"most {text}"
+    """`faults last 10 s` or `most faults last 10 s`, by the first fault of each run; empty unless most runs agree."""
+    faults = [summary.effects.faults[0] for _, summary in table.runs if summary.effects and summary.effects.faults]
+    lengths_by_text: dict[str, list[int]] = {}
+    for fault in faults:
+        if fault.healed_ns and (length_ns := fault.healed_ns - fault.injected_ns) > MS:
+            lengths_by_text.setdefault(time_text(length_ns / 1e6, ROUGH), []).append(length_ns)
+    for text, lengths_ns in lengths_by_text.items():
+        if 2 * len(lengths_ns) > len(faults):
+            is_exact = len(set(lengths_ns)) == 1 and lengths_ns[0] % MS == 0  # in real time, no two are equal
+            lasting = f"faults last {time_words(lengths_ns[0]) if is_exact else text}"
+            return lasting if len(lengths_ns) == len(faults) else f"most {lasting}"
+    return ""
 
 
 def heads(table: Survival) -> list[str]:

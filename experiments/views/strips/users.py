@@ -1,7 +1,7 @@
 """The strips of a design's users: who shares a line, and what it shows.
 
 A user here is a `UserGroup`: the requests for one function that one workload sends from one region. The marks of a
-line are its characters, one for each step of time; see `harms.marks`.
+line are its characters, one for each step of time; see `marks.py`.
 """
 
 from collections import Counter

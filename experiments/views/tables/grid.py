@@ -5,8 +5,9 @@ from collections.abc import Sequence
 from rich.text import Text
 
 from splitbrain.experiments.results.overview.cell import Row, VariantCell, transposed
+from splitbrain.experiments.text.printable import printable
 from splitbrain.experiments.views.tables import layout
-from splitbrain.experiments.views.tables.layout import Column, column_lines, text_lines
+from splitbrain.experiments.views.tables.layout import Column, column_lines, packed
 
 MOST_COLUMNS = 3  # with more variants, each gets a row instead
 NARROWEST_CELL, NARROWEST_TITLE = 16, 24  # the least widths to which they are wrapped
@@ -24,7 +25,8 @@ def grid(corner: str, variants: Sequence[str], rows: Sequence[Row], width: int) 
     if differing := [row for row in rows if len(set(row.cells)) > 1]:
         lines += by_column("", *transposed(variants, differing), width, wraps_to=width // 2)
     if same_in_all := [f"{row.title} {row.cells[0].text}" for row in rows if row not in differing]:
-        lines += text_lines(f"in all: {'; '.join(same_in_all)}", width)
+        *first, last = map(printable, same_in_all)
+        lines += map(Text, packed(["in all:", *(f" {text};" for text in first), f" {last}"], width, "  "))
     return lines
 
 
