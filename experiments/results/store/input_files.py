@@ -12,6 +12,7 @@ import time
 from collections import deque
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
+from functools import cache
 from itertools import chain, islice
 from pathlib import Path
 
@@ -24,6 +25,7 @@ from splitbrain.experiments.results.store.output_files import output_files
 MOST_LISTED = 1_000  # files and folders in a snapshot
 MOST_HASHED_BYTES = 16_000_000  # of all its files together
 MOST_VISITED = 500_000  # by a search for changes
+NO_HASH = ""  # of a folder
 OF_TOOLS = re.compile(
     r"\.(git|hg|svn|idea|hypothesis|DS_Store|(pytest|mypy|ruff)_cache|.+\.sw[op]|splitbrain-\w+\.part)|__pycache__"
 )
@@ -34,8 +36,8 @@ class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
 
     taken_ns: int  # since 1970
     folders: tuple[str, ...]
-    hashes: dict[str, str]  # by path
-    is_whole: bool  # whether `hashes` has all files; if not, it also has the folders whose files it has
+    hashes: dict[str, str]  # by path; unless `is_whole`, also NO_HASH for each folder whose files are all here
+    is_whole: bool  # whether `hashes` has all files
     outputs: tuple[str, ...] = ()  # what the command writes
     edited: tuple[str, ...] = ()  # files that were written to during the runs, even if they were restored later
 
@@ -50,12 +52,16 @@ def snapshot_of(folders: Iterable[Path], named: Iterable[Path], store: Path) -> 
     tops = tuple(sorted({os.path.join(os.path.realpath(folder), "") for folder in folders}))
     listed = list(islice(_walk(tops, store), MOST_LISTED + 1))
     is_whole, left_bytes = len(listed) <= MOST_LISTED, MOST_HASHED_BYTES
-    hashes = {} if is_whole else {path: "" for path in listed if path.endswith("/")}
+    hashes = {} if is_whole else dict.fromkeys(filter(_is_folder, listed), NO_HASH)
     for path in dict.fromkeys((*sorted(map(str, named)), *sorted(listed))):
-        if not path.endswith("/") and path not in outputs:
+        if not _is_folder(path) and path not in outputs:
             hashes[path], read_bytes = _file_hash(path, left_bytes // 2)  # one file leaves room for the others
             left_bytes -= read_bytes
     return Snapshot(taken_ns=taken_ns, folders=tops, hashes=hashes, is_whole=is_whole, outputs=tuple(sorted(outputs)))
+
+
+def _is_folder(path: str) -> bool:
+    return path.endswith("/")
 
 
 def content_hash(content: bytes) -> str:
@@ -84,24 +90,31 @@ def differing(before: Snapshot, after: Snapshot) -> list[str]:
 
 
 def changed_since(before: Snapshot, now: Snapshot, store: Path) -> list[str]:
-    """Files that have changed since a snapshot; empty only if none has. Folders too large to search count too."""
-    changed = differing(before, now) or list(before.edited)
-    if changed or (before.is_whole and now.is_whole):
+    """Some files or folders that have changed since a snapshot; empty only if none has."""
+    if changed := differing(before, now) or list(before.edited):
         return changed
+    return [] if before.is_whole and now.is_whole else _changed_beyond_hashes(before, now, store)
+
+
+def _changed_beyond_hashes(before: Snapshot, now: Snapshot, store: Path) -> list[str]:
+    """Search what the snapshots don't both list, until the first change. Folders too large to search count as changed.
+
+    Adding, removing or renaming a file sets its folder's ctime, so this also notices files that no snapshot lists.
+    """
     if before.folders != now.folders:
         return sorted({*before.folders} ^ {*now.folders})
-    settled = {*before.outputs, *now.outputs, *(before.hashes.keys() & now.hashes.keys())}
+    need_no_search = {*before.outputs, *now.outputs, *(before.hashes.keys() & now.hashes.keys())}
     for count, path in enumerate(chain(before.hashes, _walk(now.folders, store))):
         if count > MOST_VISITED:
             return list(now.folders)
-        if path not in settled and _is_written_since(path, before.taken_ns):
+        if path not in need_no_search and _is_written_since(path, before.taken_ns):
             return [path]
     return []
 
 
 def written_since(snapshot: Snapshot) -> tuple[str, ...]:
     """The files of a snapshot that were written to or removed since."""
-    files = (path for path in snapshot.hashes if not path.endswith("/"))
+    files = (path for path in snapshot.hashes if not _is_folder(path))
     return tuple(path for path in files if _is_written_since(path, snapshot.taken_ns))
 
 
@@ -115,26 +128,28 @@ def _is_written_since(path: str, time_ns: int) -> bool:
 def _walk(tops: Collection[str], store: Path) -> Iterator[str]:
     """The regular files in some folders, breadth first, and each folder after its files. Links are followed."""
     waiting, seen, own_store = deque(tops), set[str](), os.path.realpath(store)
+    is_store_cached = cache(is_store)  # it lists the folder again
     while waiting:
         folder = waiting.popleft()
-        if (real := os.path.realpath(folder)) in seen or (folder not in tops and os.path.exists(f"{folder}pyvenv.cfg")):
+        real = os.path.realpath(folder)
+        is_inner_venv = folder not in tops and os.path.exists(f"{folder}pyvenv.cfg")
+        if real in seen or is_inner_venv:
             continue
         seen.add(real)
         if is_bundle(folder):  # it counts as one file, and only for the runs that use it
             continue
-        has_runs = True if real == own_store else None  # None: no name has suggested it so far
+        has_runs = real == own_store
         with suppress(OSError), os.scandir(folder) as entries:
             for entry in entries:
-                if is_store_entry(entry.name):
-                    has_runs = is_store(Path(folder)) if has_runs is None else has_runs
-                    if has_runs:
-                        continue
-                mode = 0 if OF_TOOLS.fullmatch(entry.name) else _mode_of(entry)
-                if stat.S_ISDIR(mode):
-                    waiting.append(f"{entry.path}/")
-                elif stat.S_ISREG(mode):
-                    yield entry.path
-        if not has_runs:
+                if is_store_entry(entry.name) and (has_runs or is_store_cached(Path(folder))):
+                    has_runs = True
+                elif not OF_TOOLS.fullmatch(entry.name):
+                    mode = _mode_of(entry)
+                    if stat.S_ISDIR(mode):
+                        waiting.append(f"{entry.path}/")
+                    elif stat.S_ISREG(mode):
+                        yield entry.path
+        if not has_runs:  # each new run sets the ctime of its store
             yield folder
 
 

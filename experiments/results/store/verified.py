@@ -76,18 +76,24 @@ def verify_record(run: StoredRun) -> None:
     absent = [name for name in (HISTORY, EVENTS) if table(run.path, name, run.state) is None]
     if absent:
         checksums.verify_folder(run.path, JOURNALS)
-    # The run may have written the table meanwhile, which it does before it deletes the journals.
-    if len(absent) == 1 and not (run.path / JOURNALS).exists() and not (run.path / absent[0]).exists():
-        raise DamagedRun(run.path / absent[0], checksums.MISSING)
-    has_seconds = (run.path / METRICS).exists() and table(run.path, METRICS, run.state) is not None
+    if len(absent) == 1:  # with neither table, the run may not have recorded anything
+        _check_not_lost(run.path / absent[0])
+    verified_seconds = table(run.path, METRICS, run.state) if (run.path / METRICS).exists() else None
     if not absent and not run.origin.checksums:
-        _compare_counts(run, has_seconds=has_seconds)
+        _compare_counts(run, verified_seconds)
 
 
-def _compare_counts(run: StoredRun, *, has_seconds: bool) -> None:
+def _check_not_lost(absent_table: Path) -> None:
+    """Raise DamagedRun if the journals are gone too: a run deletes them only when it has written both tables."""
+    has_journals = (absent_table.parent / JOURNALS).exists()
+    if not has_journals and not absent_table.exists():  # looked for again, since the run may have just ended
+        raise DamagedRun(absent_table, checksums.MISSING)
+
+
+def _compare_counts(run: StoredRun, seconds: Path | None) -> None:
     """Compare the tables of a run without checksums with the counts in its other files."""
-    history, events, seconds = (run.path / name for name in (HISTORY, EVENTS, METRICS))
-    if has_seconds and _count(_SECONDS_DIFFER, history, seconds):
+    history, events = run.path / HISTORY, run.path / EVENTS
+    if seconds is not None and _count(_SECONDS_DIFFER, history, seconds):
         raise DamagedRun(run.path, f"{HISTORY} and {METRICS} count different operations")
     if _count(_TIMES_DIFFER, history):
         raise DamagedRun(history, "the times of an operation contradict each other")
@@ -104,6 +110,7 @@ def _compare_counts(run: StoredRun, *, has_seconds: bool) -> None:
 
 
 def _count(query: str, *paths: Path) -> int:
+    """The number that a query selects. Each `parquet.FILE` in the query reads the next of the paths."""
     import duckdb  # lazy: a short run does not need it
 
     try:
