@@ -65,7 +65,7 @@ def remembered(
     """The result of `compute`, from the cache of the first run's store if that has it. Raises what `compute` does.
 
     Args:
-        folders: of the runs that it reads.
+        folders: of the runs that it reads. Without any, the cache is not used.
         inputs: the name of the result, and all else that it depends on, as values that msgspec encodes.
         kind: the type of the result.
         is_lasting: whether a result may be kept. One that reports a failure to read may not.
@@ -81,7 +81,7 @@ def remembered(
         result = msgspec.msgpack.decode(encoded, type=kind)
     except NOT_ENCODABLE:  # such as a count beyond 64 bits
         return result
-    # A run may have changed meanwhile, or have been removed.
+    # The key is computed again, since a run may have changed meanwhile, or have been removed.
     if key and is_lasting(result) and key == key_of(folders, inputs) and not _names_other_ids(encoded, key):
         write_cached(folders[0].parent, key.digest, Cached(code_hash(), key.runs, zlib.compress(encoded, 1)))
     return result
@@ -100,7 +100,8 @@ def remembered_of_runs(
     ids = [name for run in runs for name in (run.origin.run, run.origin.group, str(run.path))]
     numbers = {name: number for number, name in enumerate(dict.fromkeys(ids))}
     given = [numbers[name] for name in ids], [_without_ids(run) for run in runs]
-    folders = [] if any(map(_has_loaded_classes, runs)) else [run.path for run in runs]
+    may_be_cached = not any(map(_has_loaded_classes, runs))
+    folders = [run.path for run in runs] if may_be_cached else []
     return remembered(folders, (inputs, given), kind, compute, is_lasting=is_lasting)
 
 

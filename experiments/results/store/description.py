@@ -139,14 +139,14 @@ def _changed_keys(stored: object, value: object) -> Iterator[tuple[str, str]]:
     if isinstance(stored, dict) and isinstance(value, dict):
         for ignored in sorted(stored.keys() - value.keys()):
             for missing in map(str, value):
-                if (
-                    missing not in stored
-                    and len(missing) == len(ignored)
-                    and sum(map(str.__ne__, ignored, missing)) == 1
-                ):
+                if missing not in stored and _differ_in_one_character(ignored, missing):
                     yield ignored, missing
         for key in filter(stored.__contains__, value):
             yield from _changed_keys(stored[key], value[key])
     elif isinstance(stored, list) and isinstance(value, list | tuple):
         for stored_item, decoded_item in zip(stored, value, strict=False):
             yield from _changed_keys(stored_item, decoded_item)
+
+
+def _differ_in_one_character(first: str, second: str) -> bool:
+    return len(first) == len(second) and sum(map(str.__ne__, first, second)) == 1

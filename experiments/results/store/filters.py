@@ -14,6 +14,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 
 STATES = ("complete", "running", "cut off", "interrupted", "failed")
+BY_NAME = ("experiment", "variant", "fabric", "state")  # the fields that a filter and an entry share
 
 
 class RunFilter(NamedTuple):
@@ -86,18 +87,21 @@ def filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> It
         raise BadRequest(f"--state {filters.state}: {did_you_mean(filters.state, STATES)}")
     after_ns = 0 if filters.since is None else _moment_ns(filters.since)
     group = _group(store, filters.group) if filters.group is not None else None
-    named = {name: getattr(filters, name) for name in ("experiment", "variant", "fabric", "state")}
     for name in ("experiment", "variant"):
         values = {str(getattr(entry, name)) for entry in candidates}
-        for wanted in selected(named[name]):
+        for wanted in selected(getattr(filters, name)):
             if candidates and wanted not in values:
                 raise BadRequest(f"--{name} {wanted}: no run has this {name}; {did_you_mean(wanted, sorted(values))}")
     where = None if filters.where is None or not candidates else _where(store, candidates, filters.where, filters)
     for entry in candidates:
-        matches = all(selects(value, getattr(entry, name)) for name, value in named.items())
-        matches = matches and group in (None, entry.group) and filters.ok in (None, entry.ok)
-        matches = matches and set(filters.tags) <= set(entry.tags) and entry.created_ns >= after_ns
-        if matches and (where is None or entry.folder in where):
+        if (
+            all(selects(getattr(filters, name), getattr(entry, name)) for name in BY_NAME)
+            and (group is None or entry.group == group)
+            and (filters.ok is None or entry.ok == filters.ok)
+            and set(filters.tags) <= set(entry.tags)
+            and entry.created_ns >= after_ns
+            and (where is None or entry.folder in where)
+        ):
             yield entry
 
 

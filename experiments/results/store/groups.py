@@ -82,4 +82,5 @@ def mark_finished(store: Path, groups: Collection[str]) -> None:
 
 def _has_all(members: Sequence[Entry]) -> bool:
     """False if an earlier release recorded no size."""
-    return 0 < max(entry.group_size for entry in members) <= sum(entry.state == "complete" for entry in members)
+    planned = max(entry.group_size for entry in members)
+    return 0 < planned <= sum(entry.state == "complete" for entry in members)

@@ -1,4 +1,8 @@
-"""A run's result as data: who was harmed, how, for how long, and why. `results/impact` finds it."""
+"""A run's result as data: who was harmed, how, for how long, and why. `results/impact` finds it.
+
+A *step* is one of the chaos schedule, and a *row* has the steps that began together. *Usual* is what users get without
+faults: in the *calm run*, which is the same run without them, or else before the first fault.
+"""
 
 from collections.abc import Iterable
 from typing import Literal, NamedTuple, TypeAlias
@@ -249,8 +253,8 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
         faults = {step.key for row in self.rows for step in row.steps if step.name != LOAD_CHANGE}
         for number, row in enumerate(self.rows, 1):
             begun = faults.intersection(step.key for step in row.steps)
-            earlier = (span for harm in self.harms if NO_ROW != harm.row != number for span in harm.spans_ms)
-            is_amid_harm = any(begin_ms < row.begin_ms < end_ms for begin_ms, end_ms in earlier)
+            of_others = (span for harm in self.harms if harm.row not in (NO_ROW, number) for span in harm.spans_ms)
+            is_amid_harm = any(begin_ms < row.begin_ms < end_ms for begin_ms, end_ms in of_others)
             if begun and len(faults) > 1 and (len(begun) > 1 or faults.intersection(row.in_force) or is_amid_harm):
                 return True
         return False

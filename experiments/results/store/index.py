@@ -29,6 +29,7 @@ from splitbrain.experiments.text.decoding import decode_json
 
 INDEX = ".index"
 FORMAT = 8  # of the index; it changes with the fields of `Entry`
+HEAD_BYTES = 5  # of the index: its format, and a CRC-32 of the rest
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
 OF_ONE_RUN = ("origin", "seed", "place", "params", "defaults")  # a plan's keys that may differ if its settings don't
@@ -40,9 +41,9 @@ Stamp: TypeAlias = tuple[int, ...]
 
 
 class NoAnswers(NamedTuple):
-    """The longest time without answers that a run's cells state."""
+    """The longest time without answers that a run's table of harms states."""
 
-    length_ms: float | None = None  # None: it has no cells on requests
+    length_ms: float | None = None  # None: that table says nothing on requests
     is_bound: bool = False
 
 
@@ -373,12 +374,12 @@ def locked(lock: Path) -> bool:
 
 
 def _load(store: Path) -> dict[str, _Cached]:
-    """The entries of the index; empty if it is missing or broken. Its first bytes are a checksum of the rest."""
+    """The entries of the index; empty if it is missing or broken."""
     try:
         data = (store / INDEX).read_bytes()
-        if data[:5] != _head(data[5:]):
+        if data[:HEAD_BYTES] != _head(data[HEAD_BYTES:]):
             return {}
-        return {cached.entry.folder: cached for cached in _index.decode(memoryview(data)[5:])}
+        return {cached.entry.folder: cached for cached in _index.decode(memoryview(data)[HEAD_BYTES:])}
     except (OSError, msgspec.DecodeError, RecursionError):
         return {}
 

@@ -31,7 +31,7 @@ class Lag(NamedTuple):
     """What the machine's lag can have done to the metrics of one run."""
 
     metrics: Mapping[str, float]
-    factors: Mapping[str, float]  # see `Impact`
+    factors: Mapping[str, float]  # by metric, the most by which the lag has multiplied it
     margin_ms: float  # the most that it has added to a time without a factor
     is_large: bool  # the machine was late or too small
     hides_answers: bool  # it may have failed any number of requests
@@ -44,7 +44,7 @@ class Lag(NamedTuple):
             return value
         if self.hides_answers and parsed.metric in OF_ANSWERS:
             return _ideal(metric)
-        factor = self.factors.get(name, 0)
+        factor = self.factors.get(name, 0)  # 0: not known
         if self.hides_answers and parsed.metric == "throughput_ops_s":
             # The factor has those failures already that the requests' own lags explain.
             explained = self.factors.get(str(parsed._replace(metric="availability"))) or 1

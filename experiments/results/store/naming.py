@@ -95,19 +95,22 @@ def all_groups(stored: Iterable[Entry]) -> dict[str, list[list[Entry]]]:
 
 
 def _without_reruns(newest_first: Sequence[Sequence[Entry]]) -> list[str]:
-    """The ids, oldest first. A rerun has only some cells of the next group, of which an earlier group has more.
+    """The ids of the groups, oldest first. A cell is one variant in one scenario.
 
-    A table that lacks cells because it lost runs is no rerun, so that a gate still reports the loss.
+    A rerun has only some cells of the next group, of which an earlier group has more. A group that lacks cells because
+    it lost runs is no rerun, so that `compare` still reports the loss.
     """
     readable = [[entry for entry in runs if entry.state != "unreadable"] for runs in newest_first]
     cells = [{(entry.variant, str(entry.matrix.get(SCENARIO))) for entry in runs} for runs in readable]
     sizes = [max(entry.group_size for entry in runs) for runs in newest_first]
     kept = [0]
-    for index, own in enumerate(cells[1:], 1):
-        later = cells[kept[-1]]
-        is_cut_off = len(readable[index]) < sizes[index] and sizes[index] >= sizes[kept[-1]]
-        is_part = bool(own) and own < later and not is_cut_off
-        if not (is_part and any(len(earlier & later) > len(own) for earlier in cells[index + 1 :])):
+    for index, its_cells in enumerate(cells[1:], 1):
+        next_cells = cells[kept[-1]]
+        has_lost_runs = len(readable[index]) < sizes[index] and sizes[index] >= sizes[kept[-1]]
+        is_subset = bool(its_cells) and its_cells < next_cells
+        earlier_has_more = (len(earlier & next_cells) > len(its_cells) for earlier in cells[index + 1 :])
+        is_rerun = is_subset and not has_lost_runs and any(earlier_has_more)
+        if not is_rerun:
             kept.append(index)
     return [newest_first[index][0].group for index in reversed(kept)]
 
@@ -164,7 +167,7 @@ def group_entries(store: Path, name: str) -> list[Entry]:
     matches = [exact] if exact in groups else [group for key, group in newest.items() if name and key.startswith(name)]
     if len(matches) > 1:
         raise StoreError(f"{name!r} names {len(matches)} groups: {some(reversed(matches))}")
-    return [entry for entry in stored if [entry.group] == matches] or _earlier_group(store, stored, name)
+    return [entry for entry in stored if entry.group in matches] or _earlier_group(store, stored, name)
 
 
 def groups_in_order(stored: Sequence[Entry]) -> list[str]:

@@ -2,6 +2,7 @@
 
 import struct
 from collections.abc import Collection, Sequence
+from math import ceil
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.results.store.parquet_bloom import bloom
@@ -64,7 +65,7 @@ def in_dictionary(which: bytes, numbers: bytes, texts: Collection[str]) -> Encod
     """A dictionary-encoded column of at most MANY_TEXTS distinct strings.
 
     Args:
-        which: the result of `levels`.
+        which: which values are present; the result of `levels`.
         numbers: for each present value, its index in `texts`.
     """
     filtered = bloom(texts)
@@ -86,16 +87,16 @@ def levels(values: Sequence[Any], present: int) -> bytes:
     """Definition levels: one run if all or no values are present, else a bit each. Empty `values`: all are present."""
     count = len(values) or present
     if present in (0, count):
-        runs = varint(count << 1) + bytes([present > 0])
+        runs = varint(count << 1) + bytes([present > 0])  # a header's lowest bit: 0 repeats a value, 1 packs bits
     else:
-        runs = varint(-(-count // 8) << 1 | 1) + _bits([value is not None for value in values])
+        runs = varint(ceil(count / 8) << 1 | 1) + _bits([value is not None for value in values])
     return LENGTH.pack(len(runs)) + runs
 
 
 def _bits(flags: Sequence[bool]) -> bytes:
     """Pack booleans into bits, the first one lowest."""
     digits = "".join("1" if flag else "0" for flag in reversed(flags))
-    return int(digits or "0", 2).to_bytes(-(-len(flags) // 8), "little")
+    return int(digits or "0", 2).to_bytes(ceil(len(flags) / 8), "little")
 
 
 def _texts(texts: Collection[str]) -> bytes:
@@ -109,5 +110,5 @@ def _texts(texts: Collection[str]) -> bytes:
 
 def _indexes(numbers: bytes) -> bytes:
     """Encode dictionary indexes: the bit width, then one bit-packed run in groups of eight."""
-    groups = -(-len(numbers) // 8)
+    groups = ceil(len(numbers) / 8)
     return b"\x08" + varint(groups << 1 | 1) + numbers.ljust(groups * 8, b"\0")

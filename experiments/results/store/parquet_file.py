@@ -1,7 +1,8 @@
 """Writes Parquet files. DuckDB takes as long to load as a short run, and needs a Python string for each event.
 
 Each column of a row group is one data page, preceded by a dictionary page if it has few distinct strings. The format:
-https://github.com/apache/parquet-format (its metadata are in Thrift's compact protocol).
+https://github.com/apache/parquet-format (its metadata are in Thrift's compact protocol). The numbers that are the keys
+of a `_struct` are those of the fields in its parquet.thrift.
 """
 
 import os
@@ -21,7 +22,7 @@ GZIP, GZIP_HEADER = 2, 31
 PLAIN, RLE, RLE_DICTIONARY = 0, 3, 8
 DATA_PAGE, DICTIONARY_PAGE = 0, 2
 OPTIONAL, UTF8 = 1, 0
-STRUCT = 12  # a Thrift type id
+TRUE, I32, I64, BINARY, LIST, STRUCT = 1, 5, 6, 8, 9, 12  # Thrift's type ids
 ROWS, BYTES = 20_480, 8_000_000  # limits of a row group, which readers load as a whole
 
 
@@ -43,7 +44,7 @@ class _Chunk(NamedTuple):
     uncompressed_bytes: int  # with the headers of its pages
 
 
-YES = Field(1, b"")
+YES = Field(TRUE, b"")
 
 
 class ParquetFile:
@@ -107,7 +108,7 @@ class ParquetFile:
         data_at = self._file.tell()
         page_header = _struct({1: _int(count), 2: _int(encoding), 3: _int(RLE), 4: _int(RLE)})
         size += self._write_page(DATA_PAGE, {5: page_header}, column.data)
-        chunk = {
+        chunk = {  # ColumnMetaData
             1: _int(KINDS[self._columns[name]].number),
             2: _list([_int(PLAIN), _int(RLE), _int(encoding)]),
             3: _list([_text(name)]),
@@ -150,11 +151,11 @@ def _column(name: str, kind: str) -> Field:
 
 
 def _int(number: int) -> Field:
-    return Field(5, varint(number << 1))
+    return Field(I32, varint(number << 1))
 
 
 def _long(number: int) -> Field:
-    return Field(6, varint(number << 1))
+    return Field(I64, varint(number << 1))
 
 
 def _text(text: str) -> Field:
@@ -162,14 +163,14 @@ def _text(text: str) -> Field:
 
 
 def _bytes(data: bytes) -> Field:
-    return Field(8, varint(len(data)) + data)
+    return Field(BINARY, varint(len(data)) + data)
 
 
 def _list(items: Iterable[Field]) -> Field:
     fields = list(items)
     kind = fields[0].kind if fields else STRUCT
     size = bytes([len(fields) << 4 | kind]) if len(fields) < 15 else bytes([0xF0 | kind]) + varint(len(fields))
-    return Field(9, size + b"".join(field.data for field in fields))
+    return Field(LIST, size + b"".join(field.data for field in fields))
 
 
 def _struct(fields: Mapping[int, Field]) -> Field:

@@ -44,29 +44,33 @@ def recording_of(stored: StoredRun) -> Recording:
     """Load the recording of an opened run. Raises as `load_recording`."""
     from splitbrain.experiments.results.store.verified import verify_record  # lazy: a new run is not read back
 
-    plan, folder = stored.plan, stored.path
+    plan = stored.plan
     verify_record(stored)
-    with as_damage(folder):
-        setup = topology_of(plan), plan.duration_ns, plan.warm_up_ns
-        if tables.written(folder):
-            kinds, until_ns = event_types(plan), tables.end_ns_of(folder)
-            common = tables.common_events(folder, kinds)
-            rare = tuple(kind for kind in (*kinds, *FABRIC_EVENTS) if common is None or kind not in common.counts)
-            entries = tables.read_events(folder, kinds, only=None if common is None else rare)
-            again = Entries(folder, plan, is_sealed=True)
-            recording = with_plan(record(*setup, entries, again=again, told_until_ns=until_ns, common=common), plan)
-            recording = msgspec.structs.replace(recording, history=tables.read_history(folder))
-        else:
-            recording = with_plan(record(*setup, _merged(folder, plan), again=Entries(folder, plan)), plan)
-    if not stored.is_trusted:
+    with as_damage(stored.path):
+        recording = _read_recording(stored.path, plan)
+    if not stored.is_trusted:  # the user's code is not loaded, so its stored results stand in
         verdicts = {} if stored.summary is None else stored.summary.verdicts
         values = {} if stored.summary is None else {**stored.summary.no_value, **stored.summary.metrics}
         own = msgspec.structs.replace(recording.own, stored=values)
         recording = msgspec.structs.replace(recording, stored_verdicts=verdicts, own=own)
-    if stored.origin.engine > 1:
+    if stored.origin.engine > 1:  # `origin.ENGINE` says what the first one did otherwise
         return recording
     looked = recording.looked and plan.record not in WITH_MESSAGES and "invariants" in checkers_of(plan)
     return msgspec.structs.replace(recording, copies_may_differ=True, looked=looked)
+
+
+def _read_recording(folder: Path, plan: Plan) -> Recording:
+    """From the tables, or else from the journals. Kinds of events that are too numerous for memory stay on disk."""
+    setup = topology_of(plan), plan.duration_ns, plan.warm_up_ns
+    if not tables.written(folder):
+        return with_plan(record(*setup, _merged(folder, plan), again=Entries(folder, plan)), plan)
+    kinds, until_ns = event_types(plan), tables.end_ns_of(folder)
+    common = tables.common_events(folder, kinds)
+    rare = None if common is None else tuple(kind for kind in (*kinds, *FABRIC_EVENTS) if kind not in common.counts)
+    entries = tables.read_events(folder, kinds, only=rare)
+    again = Entries(folder, plan, is_sealed=True)
+    recording = with_plan(record(*setup, entries, again=again, told_until_ns=until_ns, common=common), plan)
+    return msgspec.structs.replace(recording, history=tables.read_history(folder))
 
 
 @contextmanager

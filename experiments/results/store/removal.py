@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import time
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from pathlib import Path
@@ -51,18 +52,19 @@ def unneeded(
         older_than_ns: also select complete runs older than this.
         keep: also select all but this many of the newest complete runs of each experiment and variant.
     """
-    now_ns, garbage, newer = time.time_ns(), list(_leftovers(store, known)), dict[tuple[str, str | None], int]()
+    now_ns, garbage = time.time_ns(), list(_leftovers(store, known))
+    complete_so_far = Counter[tuple[str, str | None]]()
     for entry in reversed(known):
-        point = (entry.experiment, entry.variant)
+        kind = (entry.experiment, entry.variant)
         why = ""
         if entry.state in ("cut off", "failed", "interrupted"):
             why = entry.state
         elif entry.state == "complete":
-            newer[point] = newer.get(point, 0) + 1
+            complete_so_far[kind] += 1
             if older_than_ns is not None and now_ns - entry.created_ns > older_than_ns:
                 why = "old"
-            elif keep is not None and newer[point] > keep:
-                why = f"{newer[point] - 1} newer of its kind"
+            elif keep is not None and complete_so_far[kind] > keep:
+                why = f"{complete_so_far[kind] - 1} newer of its kind"
         if why and not entry.tags and not entry.note:
             path = store / entry.folder
             garbage.append(Unneeded(path, why, entry.run, size_bytes(path)))
@@ -98,15 +100,15 @@ def _content_names(runs: Iterable[Entry]) -> set[str]:
 def _leftovers(store: Path, known: Sequence[Entry]) -> Iterator[Unneeded]:
     """Drafts that a killed process left, and the progress of work that has ended."""
     try:
-        paths = [Path(child.path) for child in os.scandir(store) if child.name.startswith(".") and child.name != INDEX]
+        hidden = [Path(child.path) for child in os.scandir(store) if child.name.startswith(".")]
     except FileNotFoundError:
         return
-    ended = [path for path in paths if path.name.startswith(PREFIX) and not locked(path)]
+    ended = [path for path in hidden if path.name.startswith(PREFIX) and not locked(path)]
     groups = {entry.group for entry in known}
     of_groups = (path for folder in (INPUTS, GROUPS) for path in store.glob(f"{folder}/*") if ID.fullmatch(path.stem))
     ended += [path for path in of_groups if path.stem not in groups and not locked(path)]
-    paths = [path for path in paths if DRAFT.fullmatch(path.name) or path.name.startswith(f"{INDEX}.")]
-    for path in sorted([*paths, *ended, *store.glob(DRAFTS), *store.glob(f"[!.]*/{DRAFTS}")]):
+    drafts = [path for path in hidden if DRAFT.fullmatch(path.name) or path.name.startswith(f"{INDEX}.")]
+    for path in sorted([*drafts, *ended, *store.glob(DRAFTS), *store.glob(f"[!.]*/{DRAFTS}")]):
         try:
             idle_ns = time.time_ns() - path.stat().st_mtime_ns
         except FileNotFoundError:

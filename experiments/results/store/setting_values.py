@@ -64,9 +64,10 @@ def _read(path: str, text: str) -> Reading | None:
     if path in SUMMARIES or path.startswith(WITH_FILES) or is_kind_of_workload:
         return None
     try:
-        file = value = overrides.value_of(path, text).plain()
+        value = overrides.value_of(path, text).plain()
     except InvalidFile as error:
         return Reading(None, error.problems[0].message)
+    file = value  # an experiment file that has only this setting
     for key in reversed(keys):
         file = {key: file} if isinstance(key, str) else [file]
     mistakes: list[Mistake] = []
@@ -74,10 +75,12 @@ def _read(path: str, text: str) -> Reading | None:
     problems = []
     for mistake in mistakes:
         is_in_value = mistake.path[: len(keys)] == keys
-        if mistake.path == keys[: len(mistake.path)] and (mistake.known or not is_in_value):
+        is_on_path = mistake.path == keys[: len(mistake.path)]
+        is_unknown_key = bool(mistake.known)
+        if is_on_path and (is_unknown_key or not is_in_value):
             return None
         # The rest of the file is missing, and so are the required settings of a system that is only named.
-        if is_in_value and (mistake.path == keys or mistake.known or isinstance(value, dict | list)):
+        if is_in_value and (mistake.path == keys or is_unknown_key or isinstance(value, dict | list)):
             problems.append(mistake.message)
     return Reading(_plain(model), problems[0] if problems else "")
 

@@ -75,7 +75,7 @@ StepOutcome: TypeAlias = Literal["injected", "skipped", "hit nobody", "never rea
 
 
 class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
-    """What became of one step of the schedule that has a fault."""
+    """What became of one step of the schedule that has a fault. It *falls short* with any outcome but `injected`."""
 
     place: str  # its index in the plan's schedule, and in each block around it, such as 2.0; "" if unknown
     fault: str
@@ -242,8 +242,9 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         For a run of an earlier release, call `completed.with_users` first.
         """
         effects = self.effects or Effects()
-        short = (step for step in effects.steps or () if step.outcome != "injected")
-        return tuple(step for step in short if step.is_untested or effects.injected <= effects.missed)
+        fallen_short = (step for step in effects.steps or () if step.outcome != "injected")
+        no_fault_hit = effects.injected <= effects.missed
+        return tuple(step for step in fallen_short if step.is_untested or no_fault_hit)
 
     @property
     def steps_called_untested(self) -> tuple[StepRecord, ...]:

@@ -263,7 +263,7 @@ def common_events(folder: Path, events: tuple[type[Event], ...]) -> FrequentEven
 
 
 def _reaches(path: Path) -> tuple[Reaches, Reaches]:
-    """The reaches at the end of a run, and before the wait of its final phase, if it has one."""
+    """Each node's largest committed index at the end of a run, and before the wait of its final phase, if any."""
     index, commits = "max((fields->>'index')::BIGINT)", f"{parquet.FILE} WHERE kind = 'Committed'"
     waits = f"{parquet.FILE} WHERE kind = 'FinalPhaseEntered' AND (fields->>'step') = 'wait'"
     before_wait = f"{index} FILTER (time_ns < (SELECT max(time_ns) FROM {waits}))"

@@ -1,11 +1,11 @@
-"""A run's measured time in equal steps, as its summary keeps it for the strips and the rows on users."""
+"""A run's measured time in equal steps, as its summary keeps it for views. These are not the steps of a schedule."""
 
 from typing import NamedTuple
 
 import msgspec
 
 STEPS = 50
-FULL, NO_REQUESTS = "9", "."
+FULL, NO_REQUESTS = "9", "."  # in `PoolSteps.served`
 
 
 class FaultSteps(msgspec.Struct, frozen=True):
@@ -30,7 +30,7 @@ class LeaderSteps(msgspec.Struct, frozen=True):
 
 
 class UserGroup(NamedTuple):
-    """A `Group` of the table of users, whose module needs numpy."""
+    """The users of one function of a workload in one region. It mirrors `Group`, whose module needs numpy."""
 
     region: str
     workload: str
@@ -38,7 +38,7 @@ class UserGroup(NamedTuple):
 
 
 class PoolSteps(msgspec.Struct, frozen=True):
-    """A `Pool` of the table of users."""
+    """A `Pool`: groups of one workload that differ only by chance, and so are measured together."""
 
     groups: tuple[UserGroup, ...]
     served: str  # for each step, the share in whole tenths, or NO_REQUESTS
