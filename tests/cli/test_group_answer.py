@@ -120,7 +120,8 @@ def test_an_interrupt_during_the_comparison_keeps_the_cases_of_the_runs(tmp_path
 def test_faults_last_exactly_as_long_as_the_earliest_step_says(tmp_path):
     steps = "[{at: 2s, for: 300ms, pause: n1}, {at: 500ms, for: 1250ms, pause: n2}]"
     file = "name: two\nsystem: raft\ncluster: {nodes: 3}\nworkload: {register: {rate: 5/s}}\nduration: 3s\n"
-    said = splitbrain("run", write(tmp_path, file + f"scenarios: {{paused: {steps}}}\n"), store=tmp_path / "runs")
+    file += f"scenarios: {{healthy: [], paused: {steps}}}\n"
+    said = splitbrain("run", write(tmp_path, file), store=tmp_path / "runs")
     assert "; faults last 1.25 s" in said.out
 
 
