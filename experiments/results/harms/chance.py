@@ -4,7 +4,8 @@ from collections.abc import Iterable
 from math import sqrt
 from typing import NamedTuple
 
-MANY_TESTS = 3  # the standard errors for a test that is made of each region or function, of which some differ by chance
+ONE_TEST = 2  # the standard errors by which two shares must differ; chance does that once in about 20 times
+MANY_TESTS = 3  # the same for a test that is made of each region or function, of which some differ by chance
 
 
 class Tally(NamedTuple):
@@ -26,7 +27,7 @@ def pooled(tallies: Iterable[Tally]) -> Tally:
     return Tally(hits, total)
 
 
-def is_beyond_chance(first: Tally, second: Tally, *, standard_errors: float = 2) -> bool:
+def is_beyond_chance(first: Tally, second: Tally, *, standard_errors: float = ONE_TEST) -> bool:
     """The two-proportion z-test. It is false if either has no requests."""
     if not first.total or not second.total:
         return False

@@ -42,7 +42,8 @@ def without(span: Span, others: Iterable[Span]) -> list[Span]:
 
 def covers(spans: Sequence[Span] | Times, times_ns: Times) -> NDArray[np.bool_]:
     """Which of some times lie in a span. The spans are in order, and don't overlap."""
-    return np.asarray(np.ravel(spans).searchsorted(times_ns, "right") % 2 == 1)
+    edges_passed = np.ravel(spans).searchsorted(times_ns, "right")
+    return np.asarray(edges_passed % 2 == 1)  # beginnings and ends alternate, so after an odd number a span is open
 
 
 def covered_ns(spans: Sequence[Span] | Times, begins_ns: Times, ends_ns: Times) -> NDArray[np.float64]:

@@ -5,6 +5,8 @@ Terms:
   stalled    a node is stalled while its disk finishes no write.
   cut        two sets of nodes between which no answer comes in time.
   lack       what keeps a service from working: it has no server, no leader, or too few replicas.
+  ability    what a service lacks under one condition, and which of its servers can answer then.
+  ring       the map from keys to their replicas in a Dynamo-style store. It changes when a server joins or leaves.
   state      a time in which one service has the same condition and the same lacks.
   part       the plan of one service. `recording.known_of` has what its system declares, such as quorums and timeouts.
 

@@ -116,11 +116,10 @@ class Leaders:
         self._groups_led.update(leaders)
         self._leaders[group] = leaders
         self._lacks.pop(group, None)
+        reached_counts = [len(condition.reached_by(leader, self._replicas[group])) for leader in leaders]
         if not leaders:
             self._lacks[group] = "no_leader"
-        elif all(
-            len(condition.reached_by(leader, self._replicas[group])) < self._needed_replicas for leader in leaders
-        ):
+        elif max(reached_counts) < self._needed_replicas:
             self._lacks[group] = "too_few_replicas"
 
     def _stalled_leaders(self, condition: Condition) -> Nodes:

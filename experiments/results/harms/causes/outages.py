@@ -21,6 +21,7 @@ from splitbrain.experiments.measure.users.requests import OK, Requests, merged
 from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, shown_name
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
+from splitbrain.experiments.results.harms.spans import clipped
 from splitbrain.experiments.results.store.harms import Outage, OutageKind
 
 SHORT_FAULT_NS = 2 * SECOND  # a failover includes the wait for servers that are back this soon
@@ -54,9 +55,8 @@ def _outages(plan: Plan, recording: Recording, service: str, kind: OutageKind) -
     """A service's outages of one kind."""
     measured_span = measured(recording)
     for lack in _lacks(states_of(plan, recording)[service], kind):
-        begin_ns = lack.span.begin_ns if lack.before else _first_election_outage_ns(lack.during, measured_span)
-        begin_ns = max(measured_span.begin_ns, begin_ns)
-        end_ns = min(measured_span.end_ns, lack.span.end_ns)
+        counts_from_ns = lack.span.begin_ns if lack.before else _first_election_outage_ns(lack.during, measured_span)
+        begin_ns, end_ns = clipped(Span(counts_from_ns, lack.span.end_ns), measured_span)
         if begin_ns >= end_ns or (kind == "no_leader" and _is_handover(lack)):
             continue
         span = Span(_confirmed_begin_ns(plan, recording, service, lack.during[0], Span(begin_ns, end_ns)), end_ns)

@@ -105,10 +105,8 @@ class Silences:
         end_ns = self._recording.end_ns
         if isinstance(history, LongHistory):
             where = "invoke_ns < ? AND coalesce(ended_ns, ?) >= greatest(invoke_ns + ?, ?)"
-            return (
-                operation
-                for _, operation in history.placed(where, span.end_ns, end_ns, LEAST_SILENCE_NS, span.begin_ns)
-            )
+            placed = history.placed(where, span.end_ns, end_ns, LEAST_SILENCE_NS, span.begin_ns)
+            return (operation for _, operation in placed)
         return (
             operation
             for operation in history
@@ -210,7 +208,7 @@ class Silences:
 def _is_silent(state: ServiceState, caller: NodeId, server: NodeId) -> bool:
     """Whether a server can't answer a caller, or is cut off from all servers that can."""
     condition = state.condition
-    if server in condition.down or server in condition.stalled or condition.are_apart(caller, server):
+    if server in condition.silent or condition.are_apart(caller, server):
         return True
     if not state.answering:
         return False

@@ -1,4 +1,7 @@
-"""What each service lacked at each time of a run, and which of its servers could answer. No client's view enters."""
+"""What each service lacked at each time of a run, and which of its servers could answer. No client's view enters.
+
+That is its `Ability`, which follows from its leaders if its servers emit roles, and else from its quorums.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
@@ -39,16 +42,16 @@ class ServiceState(NamedTuple):
 
 def states_of(plan: Plan, recording: Recording) -> dict[str, list[ServiceState]]:
     """For each service, its states from the start of the run to its end. They are found once for each recording."""
-    derived = derived_from(recording.events)
-    if states_of not in derived:
+    results = derived_from(recording.events)  # a cache that lives as long as the events
+    if "service states" not in results:
         conditions_by_ns = conditions(plan, recording)
         changes = defaultdict(list)
         for change in changes_of(recording):
             changes[recording.topology.service_of(change.node)].append(change)
-        derived[states_of] = {
+        results["service states"] = {
             part.name: _states(plan, recording, part, conditions_by_ns, changes[part.name]) for part in plan.parts
         }
-    states: dict[str, list[ServiceState]] = derived[states_of]
+    states: dict[str, list[ServiceState]] = results["service states"]
     return states
 
 
@@ -65,33 +68,25 @@ def _states(
     conditions_by_ns: Mapping[int, Condition],
     changes: Sequence[LeaderChange],
 ) -> list[ServiceState]:
-    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring.
-
-    A service is judged by its leaders if its servers emit roles, and else by its quorums. If the record hides its
-    groups, it is only known to lack something while no server is up.
-    """
-    # A run that records only roles does not show the members and merges of Raft groups.
-    are_groups_hidden = InGroup in recording.unrecorded and InGroup in system_in_plan(plan, part.system).events
-    has_leaders = not are_groups_hidden and any(isinstance(change.event, RoleChanged) for change in changes)
+    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring."""
     ring_changed_ns = _first_ring_change_ns(recording, part)
-    changes_ns = {ring_changed_ns}
-    if has_leaders:
-        changes_ns.update(max(0, change.time_ns) for change in changes)
-    periods = _periods(conditions_by_ns, changes_ns, recording.end_ns)
-
-    abilities: Iterable[Ability]
-    if are_groups_hidden:
-        abilities = [Ability()] * len(periods)
-    elif has_leaders:
-        abilities = _abilities_by_leaders(Leaders(recording, part, changes), changes, periods)
+    if _are_groups_unrecorded(plan, recording, part):
+        periods = _periods(conditions_by_ns, [ring_changed_ns], recording.end_ns)
+        abilities = [Ability()] * len(periods)  # it is only known to lack something while no server is up
+    elif any(isinstance(change.event, RoleChanged) for change in changes):
+        leader_changes_ns = [max(0, change.time_ns) for change in changes]
+        periods = _periods(conditions_by_ns, [ring_changed_ns, *leader_changes_ns], recording.end_ns)
+        abilities = list(_abilities_by_leaders(Leaders(recording, part, changes), changes, periods))
     else:
-        from splitbrain.experiments.results.harms.causes.quorums import Quorums  # lazy: most services have a leader
-
-        under = cache(Quorums(plan, recording, part).under)  # a flapping link repeats its conditions
-        abilities = [under(condition, has_first_ring=span.begin_ns < ring_changed_ns) for span, condition in periods]
-
+        periods = _periods(conditions_by_ns, [ring_changed_ns], recording.end_ns)
+        abilities = _abilities_by_quorums(plan, recording, part, periods, ring_changed_ns=ring_changed_ns)
     servers = recording.topology.services[part.name]
     return [_state(period, ability, servers) for period, ability in zip(periods, abilities, strict=True)]
+
+
+def _are_groups_unrecorded(plan: Plan, recording: Recording, part: ServicePlan) -> bool:
+    """Whether a service has several Raft groups, and its run recorded their roles, but not their members and merges."""
+    return InGroup in recording.unrecorded and InGroup in system_in_plan(plan, part.system).events
 
 
 def _periods(conditions_by_ns: Mapping[int, Condition], changes_ns: Iterable[int], end_ns: int) -> list[_Period]:
@@ -118,6 +113,15 @@ def _abilities_by_leaders(
         yield leaders.under(condition)
 
 
+def _abilities_by_quorums(
+    plan: Plan, recording: Recording, part: ServicePlan, periods: Iterable[_Period], *, ring_changed_ns: int
+) -> list[Ability]:
+    from splitbrain.experiments.results.harms.causes.quorums import Quorums  # lazy: most services have a leader
+
+    under = cache(Quorums(plan, recording, part).under)  # a flapping link repeats its conditions
+    return [under(condition, has_first_ring=span.begin_ns < ring_changed_ns) for span, condition in periods]
+
+
 def _first_ring_change_ns(recording: Recording, part: ServicePlan) -> int:
     """When a server first completed a change of its place in a store with quorums; the end of the run if none did.
 
@@ -139,6 +143,7 @@ def _state(period: _Period, ability: Ability, servers: Iterable[NodeId]) -> Serv
     span, condition = period
     lacks, answering = ability.lacks, ability.answering
     if (condition.down | condition.starting).issuperset(servers):
+        # "No server" implies too few replicas. "No leader" stays, so that it is one outage until the next election.
         lacks = {"no_server", *lacks} - {"too_few_replicas"}
     if lacks:  # no server counts as answering then, even if only some keys lack replicas
         answering = frozenset()

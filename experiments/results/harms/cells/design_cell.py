@@ -168,7 +168,7 @@ def under_step(match: "Match", designs: Sequence[Sequence[Run]]) -> list[DesignC
 
 
 def _under_step(run: Run, run_row: "RunRow | None") -> RunCell:
-    """A part of a loss is a lower bound if some of the loss has no time."""
+    """One run's harms in a row. Its count of a loss is a lower bound if some of that loss has no time."""
     if run_row is None or run_row.number == NO_ROW:  # the run has no such step, or never injected it
         return RunCell(run, (), untested=tuple(run_row.untested if run_row else ()))
 

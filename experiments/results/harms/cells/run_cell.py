@@ -102,6 +102,7 @@ def topics_of(run_cell: RunCell) -> dict[Hashable, RunTopic]:
     for harm in sorted(run_cell.harms, key=lambda harm: (-severity(harm), -harm.count)):
         if harm.is_total:
             harms_by_topic.setdefault(("outage", None), []).append(harm)
-        if not (harm.is_total and harm.kind == "slow"):
+        is_only_outage = harm.is_total and harm.kind == "slow"  # its requests all got an answer in the end
+        if not is_only_outage:
             harms_by_topic.setdefault((harm.slot, identity(harm)), []).append(harm)
     return {key: RunTopic(key[0], tuple(harms), run_cell) for key, harms in harms_by_topic.items()}

@@ -28,8 +28,8 @@ def titles_of(matches: Sequence[Match]) -> list[str]:
     distinct = []
     for title, match in zip(titles, matches, strict=True):
         seen[title] += 1
-        times_s = {row.begin_s for row in match.values() if row.number != NO_ROW}
-        timed_title = f"{title} at {times_s.pop():,g} s" if len(times_s) == 1 else None
+        begin_s = _if_all_same(row.begin_s for row in match.values() if row.number != NO_ROW)
+        timed_title = None if begin_s is None else f"{title} at {begin_s:,g} s"
         if titles.count(title) == 1:
             distinct.append(title)
         elif timed_title and timed_title not in distinct:

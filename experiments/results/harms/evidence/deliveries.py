@@ -70,9 +70,8 @@ def _requests_with_served(
     A message is in time if it took at most the usual wait plus its workload's `late_margin`. One that never came is
     excused if it was sent within that margin plus the longest wait before the end of the run.
     """
-    disturbed_ns = min(
-        [recording.end_ns, *recording.rate_changes_ns, *(fault.earliest_ns for fault in recording.faults)]
-    )
+    faults_ns = [fault.earliest_ns for fault in recording.faults]
+    disturbed_ns = min([recording.end_ns, *recording.rate_changes_ns, *faults_ns])
     started_ns = 0
     if first_delivery_ns is not None and first_delivery_ns <= disturbed_ns:
         started_ns = first_delivery_ns  # consumers need a while to start, which is no harm

@@ -67,11 +67,8 @@ class RowTurns:
         row = self.row_at(at_ns)
         if not self.is_healed(row, at_ns):
             return row
-        in_force = [
-            (self.last_in_force(other, at_ns), other) for other in self.numbers if self.is_in_force(other, at_ns)
-        ]
-        _, row = max(in_force, default=(None, row))
-        return row
+        in_force = [other for other in self.numbers if self.is_in_force(other, at_ns)]
+        return max(in_force, key=lambda other: (self.last_in_force(other, at_ns), other), default=row)
 
     def faults_of(self, row: int) -> list[FaultSpan]:
         return [fault for batch in self._batches_by_row.get(row, ()) for fault in batch]

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeGuard
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.define.plan import Plan
@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.recording.services import sent_by
 from splitbrain.experiments.results.harms.causes.calls import overwriting_workloads
 
 if TYPE_CHECKING:  # few runs miss a write, so this and the checkers are imported late
-    from splitbrain.experiments.results.harms.losses.missing_writes import Lacked, LastReads, Missing
+    from splitbrain.experiments.results.harms.losses.missing_writes import Fate, Lacked, LastReads, Missing, Servers
 
 Metrics: TypeAlias = Mapping[str, float]
 
@@ -42,6 +42,11 @@ class Item(NamedTuple):
 
     def is_written_in(self, recording: Recording) -> bool:
         return any(model in self.models for model in recording.models.values())
+
+
+def do_all_reads_lack(finding: "Fate | Servers | None") -> TypeGuard["Fate"]:
+    """Only then has a missing write a fate. If some server still has it, the finding is the servers that lack it."""
+    return isinstance(finding, str)
 
 
 def _last_reads(recording: Recording) -> "LastReads":
@@ -103,9 +108,9 @@ def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
     is_proven = has_check_found_loss or (metrics.get("writes_lost") and not servers_without_overlap(recording))
     for write, fate in missing_of_keys(recording, "siblings", _lacked_puts):
         as_newer = newer_than_reads.get((write.process, write.invoke_ns))
-        if write.workload not in overwriting or isinstance(as_newer, str):
+        if write.workload not in overwriting or do_all_reads_lack(as_newer):
             yield write, "lost" if fate == "unproven" and is_proven else fate
-        elif isinstance(fate, str):
+        elif do_all_reads_lack(fate):
             yield write, "overwritten"
         elif as_newer:
             yield write, as_newer

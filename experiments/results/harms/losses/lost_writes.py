@@ -35,7 +35,7 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.pending_work import settle_times_in
 from splitbrain.experiments.measure.recording.services import of_workloads
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.losses.items import ITEMS, Item, JudgedRun, Metrics
+from splitbrain.experiments.results.harms.losses.items import ITEMS, Item, JudgedRun, Metrics, do_all_reads_lack
 from splitbrain.experiments.results.harms.severity import grave_harm
 from splitbrain.experiments.results.store.harms import Harm, RowCount
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -72,7 +72,7 @@ def losses_of(
         try:
             if item.is_written_in(recording):
                 for write, fate in item.missing(judged):
-                    if isinstance(fate, str):  # `lacking.py` counts those that some server has
+                    if do_all_reads_lack(fate):  # `lacking.py` counts the others
                         tallies[fate].add(write)
         except UNREADABLE:
             may_have_unseen_loss = True
