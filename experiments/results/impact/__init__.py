@@ -1,6 +1,9 @@
 """Makes a run's *impact*, which its summary stores: the harms that follow from its periods, its losses and its checks.
 
 `periods` has the terms for times and users, and `harms` those for a harm. Start with run_impact.py.
+A *part* of a harm is some users and one span in which their requests failed, were refused, stale or slow (its *slot*).
+Those requests are *marked*. A part is *felt* from when its users first noticed it, and *usual* if they fare as badly
+without faults. The parts that are not usual are joined into harms.
 
   slow_limits.py         from which wait an answer is slow
   part.py                the part of a harm that lies in one period, and whether it exceeds the usual

@@ -2,6 +2,7 @@
 
 A harm belongs to the step under which it began. It *goes on* if its users have it at a like level as the next period
 begins. The parts of one row that have the same users and a like level are one harm, which may have several spans.
+A part's *level* is its share of harmed requests; for slow ones also their mean wait, and a closed loop's throughput.
 """
 
 from collections.abc import Hashable, Iterable, Sequence
@@ -40,7 +41,7 @@ def joined(facts: Facts, parts: Iterable[Part], *, has_rows: bool) -> list[Joine
 
 
 def _row_of(facts: Facts, part: Part, alike: Sequence[Joined]) -> int:
-    """That of the harms which most of its users had until it began, or else that of the step in force."""
+    """A part's row: that of the harm which goes on in it for most of its users, or else that of the step in force."""
     if not part.is_total:  # an outage is one part, however many periods it lasts
         recent = [harm for harm in alike if _break_ns(harm.parts[-1], part) <= LONGEST_BREAK_NS]
         users = {group for harm in recent for group in harm.parts[-1].users}
@@ -77,7 +78,7 @@ def _kind(part: Part) -> Hashable:
 
 
 def _rate_ops_s(part: Part) -> float:
-    """Of each group of a closed loop. That of an open loop is no level of a harm."""
+    """The throughput per group of a closed loop. An open loop sets its own rate, so its parts all get the same."""
     if not part.marked.period.run.is_closed(min(part.users)):
         return 1
     return part.marked.tally.total / len(part.users) * SECOND / max(1, part.span.length_ns)

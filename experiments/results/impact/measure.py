@@ -69,7 +69,7 @@ def harm_of(run: CountedRun, joined: Joined, usual: Evidence, *, within: Span) -
 
     if first.slot == "stale":
         return replace(harm, reply=nothing_found(facts.replies, harm.users))
-    if run.is_closed(harm.users[0]):
+    if run.is_closed(harm.users[0]):  # its share is one of the clients' time, since they send nothing while they wait
         users = frozenset(map(facts.users.index, harm.users))
         waiting = harmed if count else requests.where(~period.covers(requests.due_ns))
         harm = replace(
@@ -113,11 +113,12 @@ def _lasts_to_end(run: CountedRun, last: Part, requests: Requests) -> bool:
         arrivals_ns = requests.ended_ns[requests.failed == 0]
         is_answered = ((last.span.end_ns <= arrivals_ns) & (arrivals_ns < end_ns)).any()
         return not is_answered and last.span.length_ns >= NEARLY_ALL * (end_ns - last.span.begin_ns)
-    # Only a later read shows that a missing write is back, and a closed loop sends nothing while it waits.
+    # Only a later read shows that a missing write is back.
     if last.slot == "stale" and not len(requests.during(Span(last.span.end_ns, end_ns)).due):
         return True
     at_end = last.marked.at_end.counts
-    return last.span.end_ns >= end_ns and bool(at_end.any() or (run.is_closed(min(last.users)) and not len(at_end)))
+    are_all_waiting = run.is_closed(min(last.users)) and not len(at_end)  # a closed loop sends nothing meanwhile
+    return last.span.end_ns >= end_ns and bool(at_end.any() or are_all_waiting)
 
 
 def _slow_from_ms(parts: Sequence[Part]) -> tuple[float | None, ...]:

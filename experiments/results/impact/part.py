@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, is_beyond_chance
+from splitbrain.experiments.results.harms.chance import MANY_TESTS, ONE_TEST, Tally, is_beyond_chance
 from splitbrain.experiments.results.impact.slow_limits import Limits, is_slow
 from splitbrain.experiments.results.periods.marks import Kind, Marked, Users, counted
 from splitbrain.experiments.results.periods.requests import Requests
@@ -25,7 +25,7 @@ class Part(NamedTuple):
     span: Span
     felt_ns: int  # when they first noticed it
     marked: Marked  # their requests that count in it
-    limits_ns: Limits
+    limits_ns: Limits  # may be empty; see `marked_of`
     is_total: bool = False  # they got no answer
     is_usual: bool = False
     usual_share: float = 0.0
@@ -46,7 +46,7 @@ def workloads_of(run: CountedRun) -> list[Users]:
 
 
 def marked_of(slot: Kind, period: RunPeriod, requests: Requests, limits_ns: Limits) -> Marked:
-    """Without limits, the slow answers are the late ones."""
+    """Marks the requests of one slot. Without limits, the slow answers are those beyond their `late_margin`."""
     if slot != "slow":
         return counted(slot, period, requests)
     answers = requests.answers
@@ -68,7 +68,8 @@ def beside_calm_run(part: Part) -> Part:
     if calm is None or part.is_usual:
         return part
     meanwhile = _tally_like(part, calm.during(part.span))
-    return part._replace(is_usual=meanwhile.share > part.usual_share and not _is_more(part.marked.tally, meanwhile, 2))
+    has_calm_run_suffered = meanwhile.share > part.usual_share
+    return part._replace(is_usual=has_calm_run_suffered and not _is_more(part.marked.tally, meanwhile, ONE_TEST))
 
 
 def _tally_like(part: Part, requests: Requests) -> Tally:
@@ -78,5 +79,6 @@ def _tally_like(part: Part, requests: Requests) -> Tally:
 
 
 def _is_more(tally: Tally, other: Tally, standard_errors: float) -> bool:
+    """Whether a share exceeds another beyond chance. Any share exceeds one without a single hit."""
     is_higher = tally.share > other.share and is_beyond_chance(tally, other, standard_errors=standard_errors)
     return is_higher or not other.hits

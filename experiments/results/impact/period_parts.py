@@ -1,6 +1,9 @@
 """The parts of one period: who had more failed, refused, stale or slow requests than usual, and when.
 
 A period that is not *compared* has no usual to exceed. There any such request is harmed, and the late answers are slow.
+
+First the users are divided into sets with a like share over the *whole* period (`_whole_parts`). Each such part is then
+divided by time (`_in_spans`), and trimmed to the time and the users that were harmed (`_trimmed`).
 """
 
 from collections.abc import Iterator, Sequence
@@ -32,8 +35,8 @@ from splitbrain.experiments.results.store.timeline import UserGroup
 def parts_of(run: CountedRun, spans: Sequence[Span], slots: Sequence[Kind], *, is_compared: bool) -> Iterator[Part]:
     """The parts of one period, without its total outages."""
     period = RunPeriod(run, spans, has_own_outages=False)
+    has_limits = is_compared and "slow" in slots
     for workload in workloads_of(run):
-        has_limits = is_compared and "slow" in slots
         low_times = _low_times(period, workload) if has_limits else []
         limits_ns = slow_limits_ns(period, workload, is_low=bool(low_times)) if has_limits else {}
 
@@ -84,42 +87,46 @@ def _in_spans(whole: Part) -> Iterator[Part]:
             users_by_outages.setdefault(spans, set()).add(group)
         for outage_spans, users in users_by_outages.items():
             part = whole._replace(users=frozenset(users), marked=in_span.of(users))
-            yield from _when_harmed(part, without(period_span, outage_spans) or [period_span])
+            yield from _trimmed(part, without(period_span, outage_spans) or [period_span])
 
 
-def _when_harmed(whole: Part, spans: Sequence[Span]) -> Iterator[Part]:
+def _trimmed(whole: Part, spans: Sequence[Span]) -> Iterator[Part]:
     """A part for each of some spans that has a marked request."""
     marked, period = whole.marked, whole.marked.period
     numbers = np.searchsorted([span.begin_ns for span in spans[1:]], marked.requests.counted_ns, "right")
     for number in np.unique(numbers[marked.counts > 0]):
         in_span = marked.where(numbers == number)
         span = _harmed_span(in_span, spans[number], period.of(whole.users, period.requests.during(spans[number])))
-        in_span = in_span.where((in_span.counts > 0) | in_span.requests.is_during(span))
-        named = _without_spared(in_span, whole.users)
-        yield whole._replace(users=named, span=span, felt_ns=_after_changes_ns(period, span), marked=in_span.of(named))
+        trimmed = in_span.where((in_span.counts > 0) | in_span.requests.is_during(span))
+        users = _without_spared_regions(trimmed, _without_spared_groups(trimmed, whole.users))
+        yield whole._replace(users=users, span=span, felt_ns=_felt_ns(period, span), marked=trimmed.of(users))
 
 
-def _without_spared(marked: Marked, users: Users) -> Users:
-    """Leaves out a group that clearly has none, and a region without any unless all regions would be named."""
-    run = marked.period.run
-    if not run.is_closed(min(users)):
-        tallies = {group: marked.of([group]).tally for group in users}
-        share = marked.tally.share
-        users = frozenset(group for group, (hits, total) in tallies.items() if hits or share * total < FEW)
+def _without_spared_groups(marked: Marked, users: Users) -> Users:
+    """Leaves out each group of an open loop that has no marked request, though the common share would give it `FEW`."""
+    if marked.period.run.is_closed(min(users)):
+        return users
+    tallies = {group: marked.of([group]).tally for group in users}
+    share = marked.tally.share
+    return frozenset(group for group, (hits, total) in tallies.items() if hits or share * total < FEW)
+
+
+def _without_spared_regions(marked: Marked, users: Users) -> Users:
+    """Leaves out each region that has no marked request, unless these users are in all regions of the run."""
     regions = regions_of(users)
-    if regions.keys() == regions_of(run.facts.users).keys():
+    if regions.keys() == regions_of(marked.period.run.facts.users).keys():
         return users
     return frozenset().union(*(region for region in regions.values() if marked.of(region).counts.any()))
 
 
-def _after_changes_ns(period: RunPeriod, span: Span) -> int:
-    """A period begins with the first of some changes, and all of them are in force a moment later."""
+def _felt_ns(period: RunPeriod, span: Span) -> int:
+    """When a span is felt: not before all the changes that began its period, which come within `TOGETHER_NS`."""
     begin_ns = max(begin_ns for begin_ns, _ in period.spans if begin_ns <= span.begin_ns)
     return max(span.begin_ns, min(begin_ns + TOGETHER_NS, span.end_ns) - 1)
 
 
 def _harmed_span(marked: Marked, whole: Span, requests: Requests) -> Span:
-    """Where a quiet time follows, it ends with the first request of that. A few requests show no longer time."""
+    """A span without its quiet ends, up to the next of `requests`. Of a few marked requests, only their own time."""
     begin_ns, last_ns = marked.without_quiet_ends(whole, requests)
     if marked.tally.hits < FEW:
         begin_ns, last_ns = int(marked.harmed.counted_ns.min()), int(marked.harmed.counted_ns.max())
@@ -130,7 +137,8 @@ def _low_times(period: RunPeriod, workload: Users) -> list[Span]:
     """When a closed loop had clearly less than its usual throughput."""
     if not period.run.is_closed(min(workload)):
         return []
-    return list(filter(None, (low_time(RunPeriod(period.run, [span]), sorted(workload)) for span in period.spans)))
+    by_span = (low_time(RunPeriod(period.run, [span]), sorted(workload)) for span in period.spans)
+    return [low for low in by_span if low]
 
 
 def _hung_clients(period: RunPeriod, workload: Users, low_times: list[Span], parts: list[Part]) -> Iterator[Part]:
@@ -145,4 +153,4 @@ def _hung_clients(period: RunPeriod, workload: Users, low_times: list[Span], par
             ends_ns = hung.ended_ns[hung.due_ns <= begin_ns]
             span = Span(begin_ns, min(end_ns, int(ends_ns.max(initial=0))))
             if span.length_ns >= LEAST_SLICE_NS:
-                yield Part("slow", workload, span, _after_changes_ns(period, span), no_requests, {})
+                yield Part("slow", workload, span, _felt_ns(period, span), no_requests, {})

@@ -6,12 +6,12 @@
 """
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.severity import worst_first
 from splitbrain.experiments.results.impact import machine_lag
 from splitbrain.experiments.results.impact.joining import joined
@@ -21,6 +21,7 @@ from splitbrain.experiments.results.impact.part import OF_OUTAGES, Part
 from splitbrain.experiments.results.impact.period_parts import parts_of
 from splitbrain.experiments.results.impact.unknown import unknown_harms
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
+from splitbrain.experiments.results.periods.marks import Kind
 from splitbrain.experiments.results.periods.run import CountedRun
 from splitbrain.experiments.results.periods.usual import first_answer_ns
 from splitbrain.experiments.results.store.harms import NO_ROW, AsUsual, Harm, Impact, Slot
@@ -37,18 +38,16 @@ def harms_of_requests(plan: Plan, evidence: Evidence, usual: Evidence, calm: Evi
     """Beside a calm run, what exceeds it before the first fault is a harm too; slowness only if there is no fault."""
     run = CountedRun(plan, evidence.facts, lambda: evidence, lambda: calm, least_outage_ns=0)
     facts, times = run.facts, _times_of(run)
-    at_start, before_faults, under_faults, late_times = [], [], [], []
-    as_usual: Counter[tuple[Slot, str, int]] = Counter()
+    as_usual, late_times, at_start, before_faults, under_faults = [], [], [], [], []
     for part in _all_parts(run, times):
-        is_early = part.felt_ns < times.usual.end_ns
+        is_before_faults = part.felt_ns < times.usual.end_ns
         if part.is_usual:
-            step = facts.fault_before(part.felt_ns), facts.turns.row_in_force(part.felt_ns)
-            as_usual[part.slot, *(("", NO_ROW) if is_early else step)] += part.marked.tally.hits
+            as_usual.append(part)
         elif machine_lag.is_due_to_lag(part):
             late_times.append(machine_lag.late_time_of(facts, part))
-        elif is_early and part.slot in OF_OUTAGES and part.span.begin_ns < times.start.end_ns:
+        elif is_before_faults and part.slot in OF_OUTAGES and part.span.begin_ns < times.start.end_ns:
             at_start.append(part)
-        elif is_early and (calm is None or (part.slot == "slow" and facts.faults)):
+        elif is_before_faults and (calm is None or (part.slot == "slow" and facts.faults)):
             before_faults.append(part)
         else:
             under_faults.append(part)
@@ -61,13 +60,22 @@ def harms_of_requests(plan: Plan, evidence: Evidence, usual: Evidence, calm: Evi
         harms=(*harms, *(unknown_harms(run.evidence, usual, harms) if facts.faults or calm else ())),
         usual_harms=() if calm else measured(before_faults, times.usual),
         start_harms=measured(at_start, facts.span),
-        as_usual=tuple(
-            AsUsual(slot=slot, fault=fault, count=count, row=row)
-            for (slot, fault, row), count in as_usual.items()
-            if slot != "slow"
-        ),
+        as_usual=_counts_as_usual(facts, as_usual, disturbed_ns=times.usual.end_ns),
         machine_late=tuple(filter(None, late_times)),
     )
+
+
+def _counts_as_usual(facts: Facts, parts: list[Part], *, disturbed_ns: int) -> tuple[AsUsual, ...]:
+    """How many failed, refused and stale requests these usual parts have under each step."""
+    counts: Counter[tuple[Slot, str, int]] = Counter()
+    for part in parts:
+        if part.felt_ns < disturbed_ns:
+            fault, row = "", NO_ROW
+        else:
+            fault, row = facts.fault_before(part.felt_ns), facts.turns.row_in_force(part.felt_ns)
+        if part.slot != "slow":
+            counts[part.slot, fault, row] += part.marked.tally.hits
+    return tuple(AsUsual(slot=slot, fault=fault, count=count, row=row) for (slot, fault, row), count in counts.items())
 
 
 def _times_of(run: CountedRun) -> _Times:
@@ -82,9 +90,8 @@ def _all_parts(run: CountedRun, times: _Times) -> Iterator[Part]:
     has_calm = run.calm is not None
     yield from outage_parts(run, started_ns=times.start.end_ns, disturbed_ns=times.usual.end_ns)
     yield from parts_of(run, [times.start], OF_OUTAGES, is_compared=False)
-    yield from parts_of(
-        run, [times.usual], ["failed"] if has_calm and run.facts.faults else OF_OUTAGES, is_compared=has_calm
-    )
+    early_slots: Sequence[Kind] = ["failed"] if has_calm and run.facts.faults else OF_OUTAGES
+    yield from parts_of(run, [times.usual], early_slots, is_compared=has_calm)
     yield from parts_of(run, times, ["refused", "stale"], is_compared=has_calm)
     for steps, spans in run.spans_by_steps().items():
         if steps != BEFORE_FAULTS:
