@@ -8,6 +8,9 @@ Terms:
   group     the users of one region and workload who call one function.
   call      the groups of one workload and function, in all regions.
   outage    a time in which a group got no answer.
+  piece     the part of an outage that lies in one span of a period.
+  stated    large or long enough for a cell to show it.
+  lag       how late a busy machine ran a host's work. It leaves a number *open* if it may have changed it much.
   usual     what users get in the design's calm run, or else before the first step.
   cell      one design in one period, with medians over its seeds.
 

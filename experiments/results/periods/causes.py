@@ -42,7 +42,8 @@ class Lack(NamedTuple):
 
 def cause_in(runs: Sequence[RunLatencies]) -> StatedCause | None:
     """The cause that most runs have. None unless those are at least half of the runs with failed or slow requests."""
-    harmed = [(run.period, requests) for run in runs if len((requests := _failed_or_delayed(run)).due)]
+    by_run = [(run.period, _failed_or_delayed(run)) for run in runs]
+    harmed = [(period, requests) for period, requests in by_run if len(requests.due)]
     causes = [cause for period, requests in harmed if (cause := _cause_of(period, requests))]
     if not causes:
         return None
@@ -95,11 +96,8 @@ def commonest_error(facts: Facts, requests: Requests) -> str:
 
 def replied_in(periods: Sequence[RunPeriod]) -> Replied | None:
     """The commonest status over a design's seeds, with the medians of the runs that have it."""
-    by_run = [
-        replied
-        for period in periods
-        if (replied := commonest_reply(period, period.requests.where(period.requests.failed > 0)))
-    ]
+    replies = (commonest_reply(period, period.requests.where(period.requests.failed > 0)) for period in periods)
+    by_run = [replied for replied in replies if replied]
     if not by_run:
         return None
     statuses = [replied.reply.status for replied in by_run]

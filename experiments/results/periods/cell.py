@@ -15,7 +15,7 @@ from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod, us
 from splitbrain.experiments.results.periods.shares import Share, shares_in
 from splitbrain.experiments.results.periods.unanswered import Gap, Unanswered, gaps_in, unanswered_in
 
-LONGEST_TAIL_MS = 1_000
+LONGEST_TAIL_MS = 1_000  # slow answers for a shorter time after a heal may be the fault's *tail*, and no new harm
 
 
 class Cell(NamedTuple):
@@ -78,9 +78,8 @@ class Cell(NamedTuple):
 
 def cell_of(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> Cell:
     """The cell of one period in some runs of a design. The usual period has all its latencies and rates."""
-    return _with_failures(
-        _of_answers(periods, is_usual_period=is_usual_period), periods, is_usual_period=is_usual_period
-    )
+    answers = _of_answers(periods, is_usual_period=is_usual_period)
+    return _with_failures(answers, periods, is_usual_period=is_usual_period)
 
 
 def scenario_cell(runs: Sequence[CountedRun]) -> Cell:
@@ -143,26 +142,28 @@ def _with_failures(answers: Cell, periods: Sequence[RunPeriod], *, is_usual_peri
         shares=[*shares_in(latencies, "failed", "refused", is_usual_period=is_usual_period), *answers.shares],
         lacks=lacks_in(periods),
     )
-    cell = _with_worst_run(_without_rare(cell))
+    cell = _without_rare(cell)
+    if len(periods) > 1:
+        cell = cell._replace(worst_failed=_worst_failed(cell), worst_gap=_worst_gap(cell))
     if cell.is_as_usual and users_in(periods):  # beside no harm, only a new leader is worth saying
         return cell._replace(lacks=[lack for lack in cell.lacks if lack.outage.is_failover])
     return cell._replace(cause=cause_in(latencies), replied=replied_in(periods))
 
 
-def _with_worst_run(cell: Cell) -> Cell:
-    if len(cell.periods) < 2:
-        return cell
+def _worst_failed(cell: Cell) -> int | None:
+    """The failed requests of the worst run, if they are far more than the cell's medians."""
     failures = [share for share in cell.shares if share.kind == "failed"]
     stated = sum(sum(time.failed) for time in cell.unanswered) + sum(share.requests for share in failures)
     worst = max(int(period.requests.failed.sum()) for period in cell.periods)
-    if worst >= WORST_FAILURES_FACTOR * stated + FEW:
-        cell = cell._replace(worst_failed=worst)
+    return worst if worst >= WORST_FAILURES_FACTOR * stated + FEW else None
 
+
+def _worst_gap(cell: Cell) -> Gap | None:
+    """The longest time without answers in any run, if it is far longer than the cell's medians."""
     stated_ms = max((time.lengths.high_ms for time in cell.unanswered), default=0)
-    worst_gap = max((gap for period in cell.periods for gap in gaps_in(period).values()), default=None)
-    if worst_gap and worst_gap.length_ms >= max(WORST_FACTOR * stated_ms, stated_ms + WORST_EXCESS_MS):
-        cell = cell._replace(worst_gap=worst_gap)
-    return cell
+    far_longer_ms = max(WORST_FACTOR * stated_ms, stated_ms + WORST_EXCESS_MS)
+    worst = max((gap for period in cell.periods for gap in gaps_in(period).values()), default=None)
+    return worst if worst and worst.length_ms >= far_longer_ms else None
 
 
 def _without_rare(cell: Cell) -> Cell:

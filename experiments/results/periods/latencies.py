@@ -16,6 +16,7 @@ import numpy as np
 
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.percentiles import weighted_percentile
+from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, is_beyond_chance, pooled
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
@@ -204,18 +205,11 @@ def regions_of(users: Collection[UserGroup]) -> dict[str, frozenset[UserGroup]]:
 
 def latencies_in(runs: Sequence[RunLatencies]) -> list[Latency]:
     """The latency of each call that changed in any region. Calls that are alike in every region have one together."""
-    runs = [run for run in runs if run.changed]
-    changed = {group for run in runs for group in run.changed}
-    classes: list[list[frozenset[UserGroup]]] = []
-    for call in calls_of(users_in([run.period for run in runs])):
-        if call.isdisjoint(changed):
-            continue
-        alike = next((calls for calls in classes if _are_alike(runs, calls[0], call)), None)
-        if alike is None:
-            classes.append([call])
-        else:
-            alike.append(call)
-    return [_latency(runs, frozenset().union(*calls)) for calls in classes]
+    changed_runs = [run for run in runs if run.changed]
+    changed = {group for run in changed_runs for group in run.changed}
+    calls = [call for call in calls_of(users_in([run.period for run in changed_runs])) if not call.isdisjoint(changed)]
+    classes = clustered(calls, lambda call, members: _are_alike(changed_runs, members[0], call))
+    return [_latency(changed_runs, frozenset().union(*members)) for members in classes]
 
 
 def _are_alike(runs: Sequence[RunLatencies], call: frozenset[UserGroup], other: frozenset[UserGroup]) -> bool:
@@ -229,12 +223,11 @@ def _are_alike(runs: Sequence[RunLatencies], call: frozenset[UserGroup], other: 
 
 
 def _latency(runs: Sequence[RunLatencies], users: frozenset[UserGroup]) -> Latency:
-    by_region_ms = _by_region_ms(runs, users)
-    answered_users = frozenset(group for group in users if group.region in by_region_ms)
+    all_regions_ms = _by_region_ms(runs, users)
+    answered_users = frozenset(group for group in users if group.region in all_regions_ms)
     p50_ms = _median_p50_ms(runs, answered_users)
     assert p50_ms is not None  # some group has changed
-    if not are_apart(by_region_ms.values()):
-        by_region_ms = {}
+    by_region_ms = all_regions_ms if are_apart(all_regions_ms.values()) else {}
     stated_users = regions_of(answered_users).values() if by_region_ms else [answered_users]
     worst_ms = max(run.p50_ms(groups) or 0 for run in runs for groups in stated_users)
     highest_ms = max(by_region_ms.values(), default=p50_ms)

@@ -8,7 +8,7 @@ import numpy as np
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.chance import Tally, is_beyond_chance, pooled
+from splitbrain.experiments.results.harms.chance import ONE_TEST, Tally, is_beyond_chance, pooled
 from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
 from splitbrain.experiments.results.harms.spans import without
 from splitbrain.experiments.results.periods.requests import Requests
@@ -19,7 +19,7 @@ Kind: TypeAlias = Literal["failed", "refused", "slow", "stale"]
 Users: TypeAlias = frozenset[UserGroup]
 
 APART = 2  # the shares of some users are stated apart if they differ by this factor, and beyond chance
-QUIET_REQUESTS = 3  # a time without harmed requests is beyond chance (5%) if their share would have given it so many
+QUIET_REQUESTS = 3  # a *quiet* time has no marked request; that is beyond chance (5%) if it should have had so many
 QUIET_GAP_REQUESTS = 15  # the same between two harmed requests, where there are many such times
 LEAST_SLOW_SHARE = 0.03  # fewer slow answers are stated only if one stalled,
 MANY_SLOW = 5  # or if they exceed the usual by so many standard errors, which is much since queues slow many at once
@@ -57,7 +57,7 @@ class Marked(NamedTuple):
         return self.requests._replace(due=self.counts).where(self.counts > 0)
 
     def unless_few(self, usual: Tally) -> "Marked":
-        """Of slow answers: none is marked if they are few or in one short queue, and none stalled. Some always are."""
+        """Some answers are always slow. So unless one stalled, this unmarks them if they are few or in one queue."""
         run, slow = self.period.run, self.harmed
         if not len(slow.due):
             return self
@@ -108,7 +108,7 @@ def tally_of(marked: Sequence[Marked], users: Collection[UserGroup]) -> Tally:
     return pooled(in_run.of(users).tally for in_run in marked)
 
 
-def differ(tallies: Sequence[Tally], *, factor: float = APART, standard_errors: float = 2) -> bool:
+def differ(tallies: Sequence[Tally], *, factor: float = APART, standard_errors: float = ONE_TEST) -> bool:
     """Whether the share of any of some users differs from that of the others."""
     everyone = pooled(tallies)
     if everyone.hits < FEW:
@@ -121,7 +121,9 @@ def differ(tallies: Sequence[Tally], *, factor: float = APART, standard_errors: 
     return False
 
 
-def alike_sets(marked: Sequence[Marked], parts: Collection[Users], *, standard_errors: float = 2) -> Iterator[Users]:
+def alike_sets(
+    marked: Sequence[Marked], parts: Collection[Users], *, standard_errors: float = ONE_TEST
+) -> Iterator[Users]:
     """Joins the parts whose shares don't differ, the highest first. A set without a marked request is left out."""
     tallies = {part: tally_of(marked, part) for part in parts}
     rest = sorted(parts, key=lambda part: -tallies[part].share)

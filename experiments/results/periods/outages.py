@@ -2,8 +2,8 @@
 
 A *pause* lasts from one answer of some users to their next, while a request is waiting. A request is *held* in a pause
 if it fails, or takes a third of the pause's length. A pause is an *outage* if it holds far more requests than are held
-in a row before or after it. So it is none where half of all requests fail and ten do so in a row; nor is it where most
-answers take half as long as the pause. A long pause needs no test.
+in a row (a *streak*) before or after it (its *sides*). So it is none where half of all requests fail and ten do so in a
+row; nor is it where most answers take half as long as the pause. A long pause needs no test.
 
 An outage is measured by the answers of all users who share it, since one group's pause also has its idle time.
 """
@@ -33,8 +33,8 @@ from splitbrain.experiments.results.harms.spans import clipped, length_ns, union
 
 LEAST_NS, LEAST_REQUESTS = 100 * MS, 5  # an outage lasts so long, and so many mean intervals between requests
 LONG_NS, LONG_REQUESTS = SECOND, 20  # a long pause; only a part of an open loop needs so many requests
-HELD = 1 / 3  # of a pause's length
-SIDE = 200  # so many requests are read on each side of a pause
+HELD_SHARE = 1 / 3  # of a pause's length
+SIDE_REQUESTS = 200  # so many requests are read on each side of a pause
 NEIGHBOURS = 20  # the nearest of them show the latency there
 # Where requests fail at random, a streak is seldom five times as long as the second longest of 30 others.
 STREAKS, STANDS_OUT = 30, 5
@@ -60,13 +60,13 @@ def outages_of(evidence: Evidence) -> list[GroupOutage]:
     arrivals_of = cache(partial(_Arrivals, evidence))
     for workload in evidence.facts.workloads():
         for users, span in _candidates(arrivals_of, _nameable_users(evidence.facts, workload)):
-            if arrivals_of(users).exceeds(span, spans_by_group):
+            if arrivals_of(users).adds_to(span, spans_by_group):
                 for group in users:
                     spans_by_group[group].append(span)
     return [
         GroupOutage(group, span)
         for group, spans in spans_by_group.items()
-        for span in _whole(arrivals_of(frozenset([group])), spans)
+        for span in _bridged(arrivals_of(frozenset([group])), spans)
     ]
 
 
@@ -79,12 +79,13 @@ def _candidates(arrivals_of: Callable[[UserSet], _Arrivals], nameable: Sequence[
     user_sets = dict.fromkeys((*nameable, *_users_together(alone)))
     for users in sorted(user_sets, key=len, reverse=True):
         for span in arrivals_of(users).outages:
-            others = users.difference(*(some for some in user_sets if arrivals_of(some).has_far_longer(span)))
+            in_longer_outages = [some for some in user_sets if arrivals_of(some).has_far_longer(span)]
+            others = users.difference(*in_longer_outages)
             if others == users or (others and arrivals_of(others).holds_any(span)):
                 yield _Outage(others, span)
 
 
-def _whole(arrivals: _Arrivals, outages: Sequence[Span]) -> list[Span]:
+def _bridged(arrivals: _Arrivals, outages: Sequence[Span]) -> list[Span]:
     """A group's outage does not end with the answer to another group, if its own next one follows without any."""
     between = [Span(earlier.end_ns, later.begin_ns) for earlier, later in pairwise(union(outages))]
     return union([*outages, *filter(arrivals.is_unanswered, between)])
@@ -153,12 +154,14 @@ class _Arrivals:
     def holds_any(self, pause: Span) -> bool:
         return _count_held(self._requests.where(self._waiting_in(pause)), pause.length_ns) > 0
 
-    def exceeds(self, outage: Span, known: Mapping[int, Sequence[Span]]) -> bool:
+    def adds_to(self, outage: Span, known: Mapping[int, Sequence[Span]]) -> bool:
         """Whether one of their outages is clearly more than the known ones of their groups."""
         rest = union(part for group in self._users for part in without(outage, known[group]))
         rest_ns = length_ns(rest)
         has_many_requests = len(self._users) == 1 and self._requests.due_in(outage).sizes.sum() >= LONG_REQUESTS
-        if rest == [outage] or (rest_ns >= LONG_NS and (self._is_closed_loop or has_many_requests)):
+        is_all_new = rest == [outage]
+        is_rest_long = rest_ns >= LONG_NS and (self._is_closed_loop or has_many_requests)
+        if is_all_new or is_rest_long:
             return True
         held = sum(_count_held(self._requests.due_in(part), rest_ns) for part in rest)
         is_slow = rest_ns < LONG_NS and _mostly_take(self._after(outage), rest_ns / 2)
@@ -193,7 +196,7 @@ class _Arrivals:
 
     def _after(self, pause: Span) -> RequestColumns:
         first = self._requests.due_ns.searchsorted(pause.end_ns)
-        return self._requests.where(slice(first, first + SIDE))
+        return self._requests.where(slice(first, first + SIDE_REQUESTS))
 
     def _is_outage(self, pause: Span) -> bool:
         pause_ns = pause.length_ns
@@ -203,20 +206,20 @@ class _Arrivals:
         if self._is_closed_loop and not self._has_all_functions:  # its clients mostly wait for the other ones
             return bool(pause_ns >= LONG_NS and self._requests.due_in(pause).sizes.sum() >= LONG_REQUESTS)
         if self._is_closed_loop:
-            is_long = pause_ns >= LONG_NS and not has_slow_side
+            needs_no_test = pause_ns >= LONG_NS and not has_slow_side
         elif inside.sizes.sum() < LEAST_REQUESTS:
             return False
         else:
-            is_long = pause_ns >= LONG_NS and (self._is_whole_workload or inside.sizes.sum() >= LONG_REQUESTS)
+            needs_no_test = pause_ns >= LONG_NS and (self._is_whole_workload or inside.sizes.sum() >= LONG_REQUESTS)
 
-        if is_long:
+        if needs_no_test:
             return True
         if has_slow_side:
             return False
         if _stands_out(_has_failed, inside, sides):
             return True
         # Where most answers take a third of the pause, only failures can tell it from its sides.
-        has_held_side = any(_mostly_take(side, HELD * pause_ns) for side in sides)
+        has_held_side = any(_mostly_take(side, HELD_SHARE * pause_ns) for side in sides)
         return not has_held_side and _stands_out(partial(_is_held, pause_ns=pause_ns), inside, sides)
 
     def _before_and_inside(self, pause: Span) -> tuple[RequestColumns, RequestColumns]:
@@ -230,7 +233,7 @@ class _Arrivals:
             while first > 0 and requests.ended_ns[first - 1] >= pause.begin_ns:
                 first -= 1
             inside = np.arange(first, stop)
-        before = np.setdiff1d(np.arange(max(0, first - SIDE), first), inside)[::-1]
+        before = np.setdiff1d(np.arange(max(0, first - SIDE_REQUESTS), first), inside)[::-1]
         return requests.where(before), requests.where(inside)
 
 
@@ -271,7 +274,7 @@ def _count_held(requests: RequestColumns, pause_ns: int) -> int:
 
 def _is_held(requests: RequestColumns, pause_ns: int) -> Mask:
     """What the machine's lag can explain does not count."""
-    return np.asarray(_has_failed(requests) | (requests.waits_ns - requests.lag_ns >= HELD * pause_ns))
+    return np.asarray(_has_failed(requests) | (requests.waits_ns - requests.lag_ns >= HELD_SHARE * pause_ns))
 
 
 def _has_failed(requests: RequestColumns) -> Mask:

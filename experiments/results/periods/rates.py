@@ -14,7 +14,7 @@ from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.store.timeline import UserGroup
 
-CHANGED = 0.1  # a period's throughput is stated if it differs from the usual by this share
+LEAST_CHANGE = 0.1  # a period's throughput is stated if it differs from the usual by this share
 LOW = 0.8  # a slice of a period is low if it has less than this share of the usual throughput
 LEAST_SLICE_NS, LEAST_SLICE_ANSWERS = 250 * MS, 25  # a slice lasts so long, and usually has so many answers
 
@@ -24,9 +24,9 @@ class Rate(NamedTuple):
 
     workload: str
     ops_s: float
-    length_ms: float | None  # if it is of a part of the period: from the first low slice to the last
+    length_ms: float | None  # of the dip; None if `ops_s` is that of the whole period
     lasts_to_end: bool  # it is still low when the run ends
-    dip: Span | None = None  # of one run: that part
+    dip: Span | None = None  # of one run: the time from the first low slice to the last
     runs: int = 1  # those in which it changed; the numbers are their medians
     worst_ops_s: float | None = None  # of the worst of those runs, if it is at most half of the median
 
@@ -92,7 +92,7 @@ def _median_of(by_run: Sequence[Rate], period_ms: float) -> Rate:
 
 
 def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: bool) -> Rate | None:
-    """None if the throughput was as usual, apart from a stated outage of all these users."""
+    """The rate of a clear dip, or else of the whole period; None if it was as usual beside all these users' outages."""
     usual_ops_s = _usual_ops_s(period, users)
     arrivals = _arrivals(period, users)
     answers = arrivals.counts[period.covers(arrivals.times_ns)].sum()
@@ -105,19 +105,19 @@ def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: boo
     low_slices = _low_slices(period.spans[0], arrivals, slice_ns=slice_ns, usual_ops_s=usual_ops_s)
     outages = _least_outages(period, users)
     unanswered_ns = length_ns(outages)
-    # An outage makes the slices at both its ends low too.
-    if len(period.spans) == 1 and length_ns(low_slices) > unanswered_ns + 2 * len(outages) * slice_ns:
+    low_by_outages_ns = unanswered_ns + 2 * len(outages) * slice_ns  # each makes the slices at both its ends low too
+    if len(period.spans) == 1 and length_ns(low_slices) > low_by_outages_ns:
         dip = Span(low_slices[0].begin_ns, low_slices[-1].end_ns)
         dip_ops_s = arrivals.ops_s(dip)
-        other_ops_s = _ops_s(answers - arrivals.count_in(dip), period.length_ns - dip.length_ns)
-        if dip_ops_s < LOW * other_ops_s:
+        beside_dip_ops_s = _ops_s(answers - arrivals.count_in(dip), period.length_ns - dip.length_ns)
+        if dip_ops_s < LOW * beside_dip_ops_s:
             lasts_to_end = dip.end_ns >= period.run.facts.span.end_ns
             return Rate(whole.workload, dip_ops_s, dip.length_ns / 1e6, lasts_to_end, dip)
     answered_ns = period.length_ns - unanswered_ns
     change_ops_s = _ops_s(answers, answered_ns) - usual_ops_s
-    if abs(change_ops_s) < CHANGED * usual_ops_s or answered_ns < slice_ns:
+    if abs(change_ops_s) < LEAST_CHANGE * usual_ops_s or answered_ns < slice_ns:
         return None
-    ends_low = usual_ops_s - arrivals.ops_s(period.run.ending) >= CHANGED * usual_ops_s
+    ends_low = usual_ops_s - arrivals.ops_s(period.run.ending) >= LEAST_CHANGE * usual_ops_s
     return whole._replace(lasts_to_end=period.is_last and change_ops_s < 0 and ends_low)
 
 

@@ -101,26 +101,32 @@ def requests_as_due(evidence: Evidence) -> Requests:
 def measured_requests(evidence: Evidence, intervals: Sequence[Interval], outages: Sequence[GroupOutage]) -> Requests:
     """The requests that were due in the measured time, each with the time at which it counts."""
     requests = requests_as_due(evidence)
-    due_ns, ended_ns = evidence.requests.due_ns, evidence.requests.ended_ns
-    counted_ns = due_ns.copy()
+    counted_ns = requests.due_ns.copy()
     for begin_ns, indexes in _under_way(evidence, requests, intervals):
         counted_ns[indexes] = begin_ns
 
-    met_outages = requests.outages.copy()
-    waiting_until_ns = np.maximum(ended_ns, due_ns + (requests.failed > 0))  # a request may fail without any wait
+    first_outages = _first_outages(requests, outages)
+    has_outage = first_outages != NO_OUTAGE
+    outage_begins_ns = np.array([outage.span.begin_ns for outage in outages], np.int64)
+    counted_ns[has_outage] = np.maximum(counted_ns[has_outage], outage_begins_ns[first_outages[has_outage]])
+
+    is_measured = requests.is_during(evidence.facts.span)  # these still count when they were due
+    return requests._replace(counted_ns=counted_ns, outages=first_outages).where(is_measured)
+
+
+def _first_outages(requests: Requests, outages: Sequence[GroupOutage]) -> Column:
+    """For each request, the index of the first outage of its group in which it waited, or NO_OUTAGE."""
+    first_outages = requests.outages.copy()
+    due_ns = requests.due_ns
+    waiting_until_ns = np.maximum(requests.ended_ns, due_ns + (requests.failed > 0))  # one may fail without any wait
     for group in sorted({outage.group for outage in outages}):
         numbers = np.array([number for number, outage in enumerate(outages) if outage.group == group])
         begins_ns, ends_ns = np.array([outages[number].span for number in numbers]).T
         indexes = np.flatnonzero((requests.groups == group) & (due_ns < ends_ns[-1]))
         next_outages = ends_ns.searchsorted(due_ns[indexes], "right")
         is_met = waiting_until_ns[indexes] > begins_ns[next_outages]
-        indexes, next_outages = indexes[is_met], next_outages[is_met]
-        met_outages[indexes] = numbers[next_outages]
-        counted_ns[indexes] = np.maximum(counted_ns[indexes], begins_ns[next_outages])
-
-    measured = evidence.facts.span
-    is_measured = (measured.begin_ns <= due_ns) & (due_ns < measured.end_ns)
-    return requests._replace(counted_ns=counted_ns, outages=met_outages).where(is_measured)
+        first_outages[indexes[is_met]] = numbers[next_outages[is_met]]
+    return first_outages
 
 
 def _under_way(evidence: Evidence, requests: Requests, intervals: Sequence[Interval]) -> Iterator[tuple[int, Column]]:

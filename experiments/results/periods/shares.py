@@ -79,17 +79,20 @@ def shares_in(runs: Sequence[RunLatencies], *kinds: Kind, is_usual_period: bool)
         for users in _user_sets(kind, marked, users_in(periods)):
             share = _share(kind, marked, users)
             if is_compared:
-                # What is usual goes on to the end of any run, which must not read as a lack of recovery.
-                lasts_to_end = share.lasts_to_end and not _is_usual([run.at_end for run in marked], usual, users)
-                share = share._replace(
-                    is_usual=_is_usual(marked, usual, users),
-                    is_below_usual=_is_below(marked, usual, users),
-                    lasts_to_end=lasts_to_end,
-                )
+                share = _beside_usual(share, marked, usual)
             elif is_usual_period:
                 share = share._replace(lasts_to_end=False)
             shares.append(share)
     return shares
+
+
+def _beside_usual(share: Share, marked: Sequence[Marked], usual: Sequence[Marked]) -> Share:
+    """What is usual goes on to the end of any run, which must not read as a lack of recovery."""
+    return share._replace(
+        is_usual=_is_usual(marked, usual, share.users),
+        is_below_usual=_is_below(marked, usual, share.users),
+        lasts_to_end=share.lasts_to_end and not _is_usual([run.at_end for run in marked], usual, share.users),
+    )
 
 
 def _marked(kind: Kind, period: RunPeriod) -> Marked:
@@ -97,11 +100,10 @@ def _marked(kind: Kind, period: RunPeriod) -> Marked:
 
 
 def _slow(run: RunLatencies) -> Marked:
-    marked, usual = (
-        Marked(run.period, answers, answers.due * run.is_slow(answers))
-        for answers in (run.answers, run.period.run.usual.requests.answers)
-    )
-    return marked.unless_few(usual.tally)
+    def slow_among(answers: Requests) -> Marked:
+        return Marked(run.period, answers, answers.due * run.is_slow(answers))
+
+    return slow_among(run.answers).unless_few(slow_among(run.period.run.usual.requests.answers).tally)
 
 
 def _user_sets(kind: Kind, marked: Sequence[Marked], everyone: Sequence[UserGroup]) -> Iterator[Users]:
@@ -149,10 +151,9 @@ def _is_usual(marked: Sequence[Marked], usual: Sequence[Marked], users: Users) -
 
 def _share(kind: Kind, marked: Sequence[Marked], users: Users) -> Share:
     regions = regions_of(users)
-    if not differ([tally_of(marked, region) for region in regions.values()]):
-        regions = {}
+    stated_regions = regions if differ([tally_of(marked, region) for region in regions.values()]) else {}
     of_users = [in_run.of(users) for in_run in marked]
-    by_run = [_share_in_run(kind, in_run, users, regions) for in_run in of_users if in_run.counts.any()]
+    by_run = [_share_in_run(kind, in_run, users, stated_regions) for in_run in of_users if in_run.counts.any()]
     return by_run[0] if len(marked) == 1 else _median_of(by_run, [in_run.period for in_run in marked])
 
 

@@ -1,6 +1,7 @@
 """The table of periods: a row for each period of any run, and a cell for each design.
 
 Runs may have different schedules, so their steps are matched first. Two periods share a row if their steps match.
+A `Match` has, by the index of each run, its own version of one step. A *column* is the index of a design.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
@@ -84,9 +85,16 @@ def period_table(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run] = ())
     table, counted = _without_rows(designs, calm, matched_steps)
     occurrences = []
     for index, run in enumerate(counted):
-        for steps, spans in run.spans_by_steps().items() if run else ():
-            occurrences.append(_Occurrence(index, _matched(steps, index, table.matches), spans))
+        if run:
+            for steps, spans in run.spans_by_steps().items():
+                occurrences.append(_Occurrence(index, _matched(steps, index, table.matches), spans))
+    rows = _few_rows(table, counted, occurrences)
+    rows += _rows_of_missing_steps(table, rows)
+    return table._replace(rows=tuple(sorted(rows, key=lambda row: _begin_ms(table, row))))
 
+
+def _few_rows(table: PeriodTable, counted: Sequence[CountedRun | None], occurrences: list[_Occurrence]) -> list[Row]:
+    """Joins periods ever more coarsely, until at most `MOST_ROWS` are to be shown, or no coarser way is left."""
     joins: list[Callable[[Sequence[_Occurrence]], list[list[_Occurrence]]]] = [_by_steps, _by_faults, _by_newest_step]
     if _varies_with_seed(table, occurrences):  # then most periods would be of a few runs, and alike but for their order
         joins.remove(_by_steps)
@@ -97,8 +105,7 @@ def period_table(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run] = ())
         rows = [_row(table, counted, group) for group in groups]
         if len(rows) <= MOST_ROWS or len(rows) - _count_uneventful(table, rows) <= MOST_ROWS:
             break
-    rows += _rows_of_missing_steps(table, rows)
-    return table._replace(rows=tuple(sorted(rows, key=lambda row: _begin_ms(table, row))))
+    return rows
 
 
 def step_table(designs: Mapping[str, Sequence[Run]]) -> PeriodTable:

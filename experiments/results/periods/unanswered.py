@@ -1,4 +1,8 @@
-"""The time without answers in a period, for the groups that had about as much of it."""
+"""The time without answers in a period, for the groups that had about as much of it.
+
+An outage may begin before a period, so a group has two lengths: that *in the period*, and that *since the beginning* of
+its outages. Groups share an entry if both are close.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
@@ -82,7 +86,7 @@ def _of_run(period: RunPeriod) -> list[Unanswered]:
     for began_earlier in (True, False):
         pieces = _by_group(piece for piece in period.stated_pieces if _began_earlier(piece) == began_earlier)
         lengths_ns = {group: (_length_ns(pieces[group]), _since_begin_ns(pieces[group])) for group in pieces}
-        times += [_summed(period, [pieces[group] for group in groups]) for groups in _alike(lengths_ns)]
+        times += [_unanswered_of(period, [pieces[group] for group in groups]) for groups in _alike(lengths_ns)]
     return times
 
 
@@ -93,7 +97,9 @@ def _of_seeds(periods: Sequence[RunPeriod]) -> list[Unanswered]:
     for groups in _common_classes(users_in(periods), pieces_by_run):
         hit_runs = [index for index, pieces in enumerate(pieces_by_run) if pieces.keys() >= set(groups)]
         if 2 * len(hit_runs) >= len(periods):
-            by_run = [_summed(periods[index], [pieces_by_run[index][group] for group in groups]) for index in hit_runs]
+            by_run = [
+                _unanswered_of(periods[index], [pieces_by_run[index][group] for group in groups]) for index in hit_runs
+            ]
             times.append(_median_of(by_run))
             for index in hit_runs:
                 counted_by_run[index].update(groups)
@@ -102,7 +108,7 @@ def _of_seeds(periods: Sequence[RunPeriod]) -> list[Unanswered]:
     for period, pieces, counted in zip(periods, pieces_by_run, counted_by_run, strict=True):
         rest_ns = {group: (_length_ns(pieces[group]),) for group in pieces if group not in counted}
         if rest_ns:
-            others.append(_summed(period, [pieces[group] for group in _alike(rest_ns)[0]]))
+            others.append(_unanswered_of(period, [pieces[group] for group in _alike(rest_ns)[0]]))
     return [*times, _median_of(others)] if others else times
 
 
@@ -163,7 +169,7 @@ def _is_close(first_ns: float, second_ns: float) -> bool:
     return abs(first_ns - second_ns) <= max(ALIKE_NS, ALIKE_SHARE * max(first_ns, second_ns))
 
 
-def _summed(period: RunPeriod, pieces_by_group: Sequence[list[Piece]]) -> Unanswered:
+def _unanswered_of(period: RunPeriod, pieces_by_group: Sequence[list[Piece]]) -> Unanswered:
     pieces = [piece for of_group in pieces_by_group for piece in of_group]
     lengths_ns = list(map(_length_ns, pieces_by_group))
     since_begin_ns = list(map(_since_begin_ns, pieces_by_group))

@@ -91,8 +91,6 @@ def undisturbed(evidence: Evidence) -> Evidence:
 
 def with_users_of(facts: Facts, other: Evidence) -> Evidence:
     """Another run's evidence, with its users numbered as in `facts`. The requests of any other users are left out."""
-    indexes = np.array(
-        [facts.users.index(group) if group in facts.users else -1 for group in other.facts.users], np.int64
-    )
-    requests = other.requests._replace(users=indexes[other.requests.users])
+    new_indexes = [facts.users.index(group) if group in facts.users else -1 for group in other.facts.users]
+    requests = other.requests._replace(users=np.array(new_indexes, np.int64)[other.requests.users])
     return Evidence(replace(other.facts, users=facts.users), requests.where(requests.users >= 0))
