@@ -29,9 +29,9 @@ from splitbrain.experiments.results.overview.check_results import (
     UNKNOWN,
     result_word,
 )
+from splitbrain.experiments.results.overview.metric_cells import refused_share
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
 from splitbrain.experiments.results.overview.results import results_by_check
-from splitbrain.experiments.results.overview.user_rows import refused_share
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.lag import has_lag, lag_range
 from splitbrain.experiments.results.store.timeline import UserGroup

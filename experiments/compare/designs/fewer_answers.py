@@ -12,8 +12,8 @@ from typing import NamedTuple, TypeAlias
 from splitbrain.experiments.compare.designs.rows import DesignRow, indexes_by_point
 from splitbrain.experiments.compare.metrics.unanswered import FAR_FEWER_SHARE, FEWER_SHARE, answers_too_few
 from splitbrain.experiments.define.plan.actors import workloads_of
+from splitbrain.experiments.results.overview.metric_cells import refused_share
 from splitbrain.experiments.results.overview.readings import ANSWERED, THROUGHPUT
-from splitbrain.experiments.results.overview.user_rows import refused_share
 from splitbrain.experiments.results.store import Summary
 
 CLEAR_FACTOR = 1.1  # two throughputs clearly differ if one is more than this many times the other

@@ -4,8 +4,8 @@ A group is the runs of one command. A variant, or design, is a column: the runs 
 
 results.py        the overview of a run or a group
 cell.py           the cell and the row of all views
-readings.py       a metric over the seeds
-user_rows.py      the overview's rows on answers, latencies and errors
+readings.py       a metric over the seeds (metric_cells.py: as a cell)
+user_rows.py      the overview's rows on answers and latencies (error_rows.py: on errors)
 margins.py        the margin that stands beside a downtime
 check_results.py  a check's result, together with what the file expects of it
 broken.py         the checks and expectations that did not pass

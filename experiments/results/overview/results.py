@@ -29,7 +29,9 @@ from splitbrain.experiments.results.overview.check_results import (
     result_word,
     worst_result,
 )
+from splitbrain.experiments.results.overview.error_rows import reason_rows
 from splitbrain.experiments.results.overview.expectations import expectation_words, references
+from splitbrain.experiments.results.overview.metric_cells import Columns
 from splitbrain.experiments.results.overview.readings import (
     ANSWERED,
     DOWNTIME,
@@ -43,7 +45,7 @@ from splitbrain.experiments.results.overview.readings import (
     as_in_cells,
     key_metrics,
 )
-from splitbrain.experiments.results.overview.user_rows import Columns, detailed_rows, reason_rows
+from splitbrain.experiments.results.overview.user_rows import detailed_rows
 from splitbrain.experiments.results.store import Summary
 
 TWO_LEADERS = "leader_overlap_ms"

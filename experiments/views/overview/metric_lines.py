@@ -6,9 +6,9 @@ from statistics import median_high
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.cell import Row
+from splitbrain.experiments.results.overview.metric_cells import metric_row
 from splitbrain.experiments.results.overview.readings import ANSWERED, ELECTIONS, LOST, P50, STALE, USUAL
 from splitbrain.experiments.results.overview.results import TWO_LEADERS, Overview, columns_of
-from splitbrain.experiments.results.overview.user_rows import metric_row
 
 MOST_ROWS = 6  # of a brief table
 IN_HARMS = (ANSWERED, P50, STALE, LOST)  # the table of harms tells what these measure

@@ -19,12 +19,13 @@ from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken, broken_lines, untested_in
 from splitbrain.experiments.results.overview.check_results import PASSED, check_results
+from splitbrain.experiments.results.overview.error_rows import reason_rows
 from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.measured import metrics_named
 from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
 from splitbrain.experiments.results.overview.results import group_verdict, named_metrics
-from splitbrain.experiments.results.overview.user_rows import detailed_rows, reason_rows, region_rows
+from splitbrain.experiments.results.overview.user_rows import detailed_rows, region_rows
 from splitbrain.experiments.results.store.summary import GroupExpected, Summary
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.short_path import near

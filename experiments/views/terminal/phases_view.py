@@ -11,9 +11,10 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics.phases import STEADY, faults_among
 from splitbrain.experiments.results.overview.cell import Row
 from splitbrain.experiments.results.overview.margins import with_margin
+from splitbrain.experiments.results.overview.metric_cells import metric_cell
 from splitbrain.experiments.results.overview.readings import ANSWERED, DOWNTIME, P50, THROUGHPUT
 from splitbrain.experiments.results.overview.results import named_metrics
-from splitbrain.experiments.results.overview.user_rows import MOST_FUNCTIONS, metric_cell
+from splitbrain.experiments.results.overview.user_rows import MOST_FUNCTIONS
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.tables.grid import by_column

@@ -38,6 +38,7 @@ from splitbrain.experiments.results.overview.check_results import (
     other_expectations,
     result_word,
 )
+from splitbrain.experiments.results.overview.error_rows import reason_rows
 from splitbrain.experiments.results.overview.expectations import references
 from splitbrain.experiments.results.overview.formatting import precise_time, precise_value, recovery_text, seconds
 from splitbrain.experiments.results.overview.margins import with_margin
@@ -52,7 +53,6 @@ from splitbrain.experiments.results.overview.readings import (
     summary_text,
 )
 from splitbrain.experiments.results.overview.results import columns_of, limits_text, named_metrics, state_word
-from splitbrain.experiments.results.overview.user_rows import reason_rows
 from splitbrain.experiments.results.store import Expected, Summary
 from splitbrain.experiments.results.store.summary import Effects, untested_line
 from splitbrain.experiments.results.store.what_ran import Runs, what_ran
