@@ -61,18 +61,19 @@ def _step_lines(steps: tuple[AnomalyStep, ...], room: int) -> list[str]:
         return []
     shown = steps
     if len(steps) > room:
-        kept = sorted(range(len(steps)), key=lambda index: (steps[index].is_wrong, index))[1 - room :]
+        least_needed_first = sorted(range(len(steps)), key=lambda index: (steps[index].is_wrong, index))
+        kept = least_needed_first[-(room - 1) :]  # one line counts the others
         shown = tuple(steps[index] for index in sorted(kept))
     times = [_time(step.time_ns, in_seconds=shown[-1].time_ns >= SECOND_NS) for step in shown]
     time_width, place_width = max(map(len, times)), max(len(step.place) for step in shown)
     has_places = any(step.place != UNNAMED_REGION for step in shown)
     lines = [f"  ({len(steps) - len(shown)} other operations are not shown)"] if shown != steps else []
-    most_each = (room - len(lines)) // len(shown)
+    lines_per_step = (room - len(lines)) // len(shown)
     for time, step in zip(times, shown, strict=True):
         place = f"{step.place:<{place_width}}  " if has_places else ""
         start = f"  {time:>{time_width}} {'>' if step.is_wrong else ' '} {place}"
         width = max(WIDTH, len(start) + 20)
-        wrapper = textwrap.TextWrapper(width, start, " " * len(start), max_lines=most_each, placeholder=" ...")
+        wrapper = textwrap.TextWrapper(width, start, " " * len(start), max_lines=lines_per_step, placeholder=" ...")
         lines += wrapper.wrap(step.action)
     return lines
 

@@ -49,7 +49,8 @@ def anomaly_of(check: str, verdict: Verdict, run: Recording) -> Anomaly:
     checker, text = split_check_name(check)[0], violation.text or verdict.reason
     operations = _operations(violation, run.history)
     is_built_in = checker in CHECKERS and checker not in run.own.checks and checker != "invariants"
-    words, topic = (anomaly_words(violation), TOPICS.get(violation.property, "")) if is_built_in else ("", "")
+    words = anomaly_words(violation) if is_built_in else ""
+    topic = TOPICS.get(violation.property, "") if is_built_in else ""
     if checker == "servers-up" and (exception := _exception(violation, run)):  # a screen may cut the detail
         return in_checkers_words(check, text, f"{topic}, after {exception}" if topic else exception)
     if not operations:
@@ -64,19 +65,19 @@ def _of_operations(
     """The anomaly of a violation that names operations. If the last is a wrong read, that gives more exact words."""
     checker, last, elements = split_check_name(check)[0], operations[-1], violation.values
     key = violation.keys[0] if last.function == "txn" and len(violation.keys) == 1 else last.key
-    is_plain = checker in OF_READS and run.models.get(last.workload, "kv") in (*PLAIN_MODELS, *APART)
-    others = _on_key(key, last, run) if is_plain or (words and last.function != "txn") else []
-    has_all = len(others) < HELD  # else the write that explains a read may be missing
-    if is_plain and has_all:
+    is_explainable = checker in OF_READS and run.models.get(last.workload, "kv") in (*PLAIN_MODELS, *APART)
+    on_key = _on_key(key, last, run) if is_explainable or (words and last.function != "txn") else []
+    has_all_on_key = len(on_key) < HELD  # else the write that explains a read may be missing
+    if is_explainable and has_all_on_key:
         for read in _accesses(last, key):
-            if wrong := wrong_read(read, [other for other in others if other != read], 2 * run.clock_bound_ns):
+            if wrong := wrong_read(read, [other for other in on_key if other != read], 2 * run.clock_bound_ns):
                 words, operations, elements = _read_words(read, key, wrong), [*wrong.causes, read], wrong.elements
                 break
     last = operations[-1]
-    if has_all and (wrong := wrong_type(last, others, elements)):
+    if has_all_on_key and (wrong := wrong_type(last, on_key, elements)):
         words, operations, elements = _read_words(last, key, wrong), [*wrong.causes, last], wrong.elements
     if words and last.function != "txn":
-        operations = [*_writes_read(operations, others, elements), *operations]
+        operations = [*_writes_read(operations, on_key, elements), *operations]
     by_client = violation.property in SESSIONS or checker in OF_CLIENTS
     steps = _steps(operations, run, replace(violation, values=elements), by_client=by_client)
     if words:
@@ -90,7 +91,7 @@ def _read_words(read: Operation, key: str, wrong: WrongRead) -> str:
 
 
 def in_checkers_words(check: str, text: str, topic: str = "") -> Anomaly:
-    """An anomaly without steps, titled by the checker's sentence. If that is long, it follows a shorter title."""
+    """An anomaly without steps, titled by the checker's sentence; if that is long, by `topic` or by its start."""
     text = one_line(" ".join(text.split()))
     if len(title(check, text)) <= (WIDTH if topic else LONGEST_TITLE):
         return Anomaly(title(check, text))
@@ -164,11 +165,11 @@ def _accesses(operation: Operation, key: str) -> Iterator[Operation]:
                 yield replace(operation, function="write" if function == "w" else function, key=key, value=value)
 
 
-def _writes_read(shown: Sequence[Operation], others: Sequence[Operation], elements: Sequence[Any]) -> list[Operation]:
+def _writes_read(shown: Sequence[Operation], on_key: Sequence[Operation], elements: Sequence[Any]) -> list[Operation]:
     """The writes of the values that the shown reads returned, where one write alone can have been the source."""
     reads = [read for read in shown if read.function in READS and read.outcome == "ok" and read.key == shown[-1].key]
     values = [*elements, *(value for read in reads for value in _values_read(read))]
-    writes = [other for other in others if other.function in (*ASSIGNMENTS, *ADDITIONS, "put")]
+    writes = [other for other in on_key if other.function in (*ASSIGNMENTS, *ADDITIONS, "put")]
     writes = [write for write in writes if write.outcome != "fail"]
     sources = ([write for write in writes if _value_written(write) == value] for value in values if value is not None)
     return [found[0] for found in sources if len(found) == 1]

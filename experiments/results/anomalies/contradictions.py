@@ -130,7 +130,7 @@ def _operations(source: Source, violation: Violation) -> tuple[str, list[Interva
     named = {index: candidates[index] for index in rows_by_reference.values()}
     numbers = {index: reference.index for reference, index in rows_by_reference.items()}  # as in the violation's text
     stuck = rows_by_reference.get(references[-1], max(named))
-    named |= _winner(source, named, stuck)
+    named |= _replacing_write(source, named, stuck)
     rows = [*named.items(), *_neighbours(source, named, stuck)]
     rows.sort(key=lambda row: (row[1].invoke_ns, row[0]))
     keys = {operation.key for operation in named.values()}
@@ -140,7 +140,7 @@ def _operations(source: Source, violation: Violation) -> tuple[str, list[Interva
     ]
 
 
-def _winner(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:
+def _replacing_write(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:
     """The write that replaced a lost one: the first put from then on that had not read it."""
     puts = (operation for index, operation in named.items() if operation.function == "put" and index != stuck)
     lost = next(puts, None)

@@ -61,12 +61,12 @@ def _result(read: Operation, elements: Collection[Any]) -> str:
     """What a read returned, and whether that has the elements, if it is a flat collection."""
     result = read.result
     text = _siblings(result) if read.function == "get" else _value(result)
-    if not elements or not result or not isinstance(result, tuple) or any(isinstance(one, tuple) for one in result):
+    if not elements or not result or not isinstance(result, tuple) or any(isinstance(item, tuple) for item in result):
         return text
-    remarks = [f"without {_value(one)}" for one in elements if one not in result]
+    remarks = [f"without {_value(element)}" for element in elements if element not in result]
     if len(result) <= LISTED:
         return ", ".join((text, *remarks))
-    remarks += [f"with {_value(one)}" for one in elements if one in result]
+    remarks += [f"with {_value(element)}" for element in elements if element in result]
     return ", ".join((counted(len(result), "value"), *remarks))
 
 

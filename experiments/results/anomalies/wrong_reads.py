@@ -51,8 +51,8 @@ def wrong_type(read: Operation, others: Sequence[Operation], elements: Sequence[
     for found in _elements(read) or (read.result,):
         value = by_text.get(str(found)) if type(found) in TYPES and found not in writes else None
         if value is not None and (found == read.result or found in elements or value in elements):
-            theirs, ours = (f"the {TYPES[type(one)]} {json.dumps(one)}" for one in (found, value))
-            return WrongRead(f"returned {theirs} for {ours}", (writes[value],), (value,))
+            as_read, as_written = (f"the {TYPES[type(form)]} {json.dumps(form)}" for form in (found, value))
+            return WrongRead(f"returned {as_read} for {as_written}", (writes[value],), (value,))
     return None
 
 
@@ -72,6 +72,7 @@ def _value_after(operation: Operation) -> Any:
 
 
 def _of_register(read: Operation, others: Sequence[Operation], margin_ns: int) -> WrongRead | None:
+    """A value that nobody wrote, or an old one: another value came after it, and before the read began."""
     value = read.value[0] if read.function == "cas" and isinstance(read.value, tuple) else read.result
     verb = "returned" if read.function == "read" else "found"
     attempts = [other for other in others if other.function in ASSIGNMENTS and written(other) == value]
@@ -79,8 +80,8 @@ def _of_register(read: Operation, others: Sequence[Operation], margin_ns: int) -
     if not writes and value not in (None, ()):
         return _unwritten(verb, attempts)
     # The one write of a value has taken effect by the time that a read of it ends, even if it has no answer yet.
-    readers = [other for other in others if other.function == "read" and other.result == value]
-    readers = readers if len(writes) == 1 and value is not None else []
+    has_one_source = len(writes) == 1 and value is not None
+    readers = [other for other in others if has_one_source and other.function == "read" and other.result == value]
     before = [other for other in others if _precedes(other, read, margin_ns) and _value_after(other) != value]
     for newer in sorted(before, key=lambda other: (other.function != "read", other.invoke_ns), reverse=True):
         is_acknowledged = all(_precedes(write, newer, margin_ns) for write in writes)
@@ -104,7 +105,7 @@ def _of_collection(read: Operation, others: Sequence[Operation], margin_ns: int)
         if addition.function in ADDITIONS and addition.value not in elements:
             return WrongRead("missed an acknowledged write", (addition,), (addition.value,))
     for earlier in reversed(before):
-        if earlier.function == "read" and (gone := [one for one in _elements(earlier) if one not in elements]):
+        if earlier.function == "read" and (gone := [old for old in _elements(earlier) if old not in elements]):
             return WrongRead("missed a value that an earlier read returned", (earlier,), (gone[0],))
     return None
 

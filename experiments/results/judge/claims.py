@@ -115,11 +115,11 @@ def unmeasured(claim: ClaimPlan) -> JudgedClaim:
 def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClaim:
     if claim.shown_by:
         named = tuple(_measured_in(expect.parse(claim.shown_by), runs))
-        return replace(unmeasured(claim), runs=len(runs), verdict=_shown(claim.shown_by, runs), values=named)
+        return replace(unmeasured(claim), runs=len(runs), verdict=_verdict_of_line(claim.shown_by, runs), values=named)
     reference = expect.reference(claim.metric)
     if (found := _measured(reference, runs)) is None:
         return unmeasured(claim)
-    verdict = _compared(claim, runs) if claim.figure else _bounded(claim, runs)
+    verdict = _verdict_of_figure(claim, runs) if claim.figure else _verdict_of_bounds(claim, runs)
     if verdict == "holds" and any(summary.lost_clients for summary in _of_variant(reference, runs)):
         verdict = "unjudged"
     judged = replace(unmeasured(claim), runs=found.known, verdict=verdict, values=(found,))
@@ -134,30 +134,30 @@ def _measured_in(line: expect.Expectation, runs: Sequence[tuple[Plan, Summary]])
             yield found
 
 
-def _shown(line: str, runs: Sequence[tuple[Plan, Summary]]) -> Word:
+def _verdict_of_line(line: str, runs: Sequence[tuple[Plan, Summary]]) -> Word:
     """The verdict of an expectation."""
     holds, _, _ = expect.judge_group(expect.parse(line), group_runs(runs))
     return "unjudged" if holds == "unknown" else "holds" if holds else "disagrees"
 
 
-def _bounded(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
+def _verdict_of_bounds(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
     """The verdict of bounds. They have no tolerance, and one run beyond them is enough."""
     bounds = {">=": claim.at_least, "<=": claim.at_most}
-    return combined(_shown(f"{claim.metric} {sign} {bound}", runs) for sign, bound in bounds.items() if bound)
+    return combined(_verdict_of_line(f"{claim.metric} {sign} {bound}", runs) for sign, bound in bounds.items() if bound)
 
 
-def _compared(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
+def _verdict_of_figure(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
     """The verdict on a claimed value, within its tolerance. If a machine was too small, the median is a range."""
     reference, claimed = expect.reference(claim.metric), expect.quantity(claim.figure).value
     summaries = _of_variant(reference, runs)
     ends = lag_range(reference.name + reference.labels, summaries)
     assert ends  # since some run has the metric
     best = ends.best if any(summary.too_small for summary in summaries) else ends.measured
-    low, high = sorted(reference.in_base_units(end) - claimed for end in (ends.measured, best))
+    low_error, high_error = sorted(reference.in_base_units(end) - claimed for end in (ends.measured, best))
     tolerance = claim.within * abs(claimed)
-    if low > tolerance or high < -tolerance:
+    if low_error > tolerance or high_error < -tolerance:
         return "disagrees"
-    return "holds" if -tolerance <= low and high <= tolerance else "unjudged"
+    return "holds" if -tolerance <= low_error and high_error <= tolerance else "unjudged"
 
 
 def _measured(reference: expect.Reference, runs: Sequence[tuple[Plan, Summary]]) -> Measured | None:

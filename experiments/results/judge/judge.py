@@ -1,4 +1,4 @@
-"""Judges a run: its checkers, its metrics, its expectations, and whether it passes overall."""
+"""Judges a run: its checkers, its metrics, its expectations, and whether it passes. A *line* is an expectation."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
@@ -75,17 +75,17 @@ def judge_run(
     names = dict.fromkeys((*plan.check, *named))
     views = by_service(recording)
     stored = {name: stored_verdict(name, recording) for name in names if needs_own_model(name, recording, views)}
-    known = {**stored, **known}
-    computed = verdicts_of([name for name in names if name not in known], recording, views)
-    verdicts = {name: known[name] if name in known else computed[name] for name in names}
+    given = {**stored, **known}
+    computed = verdicts_of([name for name in names if name not in given], recording, views)
+    verdicts = {name: given[name] if name in given else computed[name] for name in names}
     remedies, client_notes = _client_advice(plan, recording)
     if (unmet := schedule_verdict(recording, remedies, plan)) is not None:
         verdicts[SCHEDULE] = unmet
     lost = lost_clients(recording)
     if (unanswered := _clients_verdict(plan, recording, lost)) is not None:
         verdicts[CLIENTS] = unanswered
-    with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
-    measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
+    needs_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
+    measured, no_value = measure_with_reasons(recording, views) if needs_metrics else ({}, {})
     metrics = storable(measured)
     without_lag = lag_in(impact_of(metrics), metrics, too_small=True).best_values() if too_small and plan.expect else {}
     run = expect.GroupRun(None, (), measured, verdicts, without_lag=without_lag)
@@ -114,10 +114,10 @@ def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient
     if kind_of(plan).checks_clients:
         from splitbrain.experiments.results.judge.real_clients import clients_verdict  # lazy: few systems need it
 
-        over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
+        over_http = [service.name for service in plan.parts if isinstance(service.system.settings.get("client"), dict)]
         if verdict := clients_verdict(recording, over_http):
             return verdict
-    if any(part.settings.get("preload") for part in plan.workloads):
+    if any(workload.settings.get("preload") for workload in plan.workloads):
         from splitbrain.experiments.results.judge.preload import preload_verdict  # lazy: few workloads preload keys
 
         return preload_verdict(plan, recording)
@@ -244,7 +244,8 @@ def _reason(line: expect.Expectation, runs: Iterable[tuple[str | None, Mapping[s
         for reference in line.references:
             name = reference.name + reference.labels
             if name in reasons and reference.variant in (None, variant):
-                return f"{f'{variant}.' if reference.variant else ''}{name} {reasons[name]}"
+                prefix = f"{variant}." if reference.variant else ""
+                return f"{prefix}{name} {reasons[name]}"
     return msgspec.UNSET
 
 
@@ -266,10 +267,10 @@ def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ..
 
 def by_scenario(runs: Sequence[tuple[Plan, Summary]]) -> dict[str, list[tuple[Plan, Summary]]]:
     """Runs by the name of their scenario; "" for those without one."""
-    found: dict[str, list[tuple[Plan, Summary]]] = {}
+    runs_by_name: dict[str, list[tuple[Plan, Summary]]] = {}
     for plan, summary in runs:
-        found.setdefault(plan.scenario.name if plan.scenario else "", []).append((plan, summary))
-    return found
+        runs_by_name.setdefault(plan.scenario.name if plan.scenario else "", []).append((plan, summary))
+    return runs_by_name
 
 
 def _over_scenarios(results: Mapping[str, GroupExpected]) -> GroupExpected:

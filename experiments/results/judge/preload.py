@@ -25,13 +25,13 @@ def preload_verdict(plan: Plan, run: Recording) -> Verdict | None:
     """Unknown, with the remedy, if some workload has not written all its keys; else None."""
     if plan.begins_with_order:
         return None
-    for index, (part, workload) in enumerate(zip(plan.workloads, workloads_of(plan), strict=True)):
+    for index, (planned, workload) in enumerate(zip(plan.workloads, workloads_of(plan), strict=True)):
         if not (key_count := preload_of(workload)):
             continue
         writes = _preload_writes(plan, run, index)
         written_count = len(_acknowledged_ns(writes, run))
         if written_count < key_count:
-            problem = f"{part.called} preloaded only {written_count:,} of {key_count:,} keys within the warm-up"
+            problem = f"{planned.called} preloaded only {written_count:,} of {key_count:,} keys within the warm-up"
             reason = f"{problem}; {_remedy(run, writes, key_count)}"
             violation = Violation(property="keys are preloaded", text=problem, time_ns=run.warm_up_ns)
             return Verdict(valid="unknown", checked=key_count, reason=reason, violations=(violation,))
@@ -72,7 +72,7 @@ def _remedy(run: Recording, writes: Sequence[Operation], key_count: int) -> str:
 
 
 def _is_progressing(writes: Sequence[Operation], run: Recording) -> bool:
-    """Whether a pool only lacks time: the last of its writes to end within the warm-up has succeeded."""
+    """Whether a pool of clients only lacks time: the last of its writes to end within the warm-up has succeeded."""
     ended = [write for write in writes if write.ended_ns is not None and write.ended_ns <= run.warm_up_ns]
     return bool(ended) and max(ended, key=lambda write: write.ended_ns or 0).outcome == "ok"
 

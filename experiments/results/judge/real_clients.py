@@ -48,10 +48,10 @@ def _never_known(recording: Recording) -> _Problem | None:
         elif operation.ended_ns is not None:
             unknown[operation.workload, operation.function].append(operation)
     first_fault_ns = min((fault.injected_ns for fault in recording.faults), default=recording.end_ns)
-    for called, operations in unknown.items():
+    for (workload, function), operations in unknown.items():
         before_faults = sum((operation.ended_ns or 0) <= first_fault_ns for operation in operations)
-        if not known or (called not in known and before_faults >= ENOUGH):
-            return _Problem(f"no {called[1]} has a known outcome", operations)
+        if not known or ((workload, function) not in known and before_faults >= ENOUGH):
+            return _Problem(f"no {function} has a known outcome", operations)
     return None
 
 
@@ -63,13 +63,14 @@ def _mostly_raised(recording: Recording, over_http: Collection[str]) -> _Problem
     for operation in _calls(recording):
         if operation.ended_ns is not None and not faults.overlap(operation.invoke_ns, operation.ended_ns):
             calls[operation.workload, operation.function] += 1
-            is_status = operation.server is not None and recording.topology.service_of(operation.node) in over_http
-            if (operation.error or "").startswith(RAISED) and not is_status:
+            is_http_status = operation.server is not None and recording.topology.service_of(operation.node) in over_http
+            if (operation.error or "").startswith(RAISED) and not is_http_status:
                 raised[operation.workload, operation.function].append(operation)
-    for called, operations in raised.items():
-        if len(operations) >= ENOUGH and 2 * len(operations) > calls[called]:
+    for (workload, function), operations in raised.items():
+        call_count = calls[workload, function]
+        if len(operations) >= ENOUGH and 2 * len(operations) > call_count:
             how = "failed" if recording.topology.service_of(operations[0].node) in over_http else "raised an exception"
-            return _Problem(f"without any fault, most of the {calls[called]:,} calls of {called[1]} {how}", operations)
+            return _Problem(f"without any fault, most of the {call_count:,} calls of {function} {how}", operations)
     return None
 
 

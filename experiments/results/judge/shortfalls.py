@@ -33,7 +33,7 @@ DISK_CALLS = {
 
 
 class Shortfall(NamedTuple):
-    """What became of one turn, as in `StepRecord`. With the outcome "injected" it is only a remark."""
+    """What became of one turn (a time that a step was due), as in `StepRecord`. "injected" makes it a mere remark."""
 
     outcome: StepOutcome
     at_ns: int | None
@@ -41,7 +41,7 @@ class Shortfall(NamedTuple):
     remedy: str = ""
 
 
-ByInjection: TypeAlias = Iterator[tuple[int, Shortfall]]
+ByInjection: TypeAlias = Iterator[tuple[int, Shortfall]]  # each with the number of its injection
 SettingsByKey: TypeAlias = Mapping[str, Mapping[str, Any]]  # a step's key -> the settings of its fault
 
 
@@ -115,7 +115,7 @@ def _did_only(fault: FaultRecord, kinds: Collection[ActionKind]) -> bool:
 
 
 def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> ByInjection:
-    """Rollouts that ended before the turn of their last server."""
+    """Rollouts, which restart servers in turn, that ended before the turn of their last server."""
     for fault in recording.faults:
         if (reached := recording.restarted_by(fault)) is None or reached == fault.nodes:
             continue

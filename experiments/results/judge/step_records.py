@@ -4,8 +4,8 @@ A fault was injected if it was in force as written, even if the run ended before
 message: a design that does not use a link has survived the cut of that link. `shortfalls.py` finds the injections that
 were not as written.
 
-A step is due `count` times `repeat` times. One that recurs without a `count` is due as often as its turn came, and at
-least once, so the run's end may cut off its last round. A step that chance decides is due whenever it is drawn. A
+A step has `count` *rounds* of `repeat` *turns*. One that recurs without a `count` is due as often as its turn came, and
+at least once, so the run's end may cut off its last round. A step that chance decides is due whenever it is drawn. A
 `random` step may skip some of its turns, but not all. Steps with `allow_empty` are optional.
 """
 
@@ -47,7 +47,7 @@ class Written(NamedTuple):
 
     step: Step
     top: Step  # the outermost block, or the step itself: the one with the trigger
-    place: str
+    place: str  # its index in the schedule and in each block: `2.0`
     keys: tuple[str, ...]  # those of the blocks, then its own
     repeats: int  # in one round of `top`
     is_by_chance: bool
@@ -99,7 +99,8 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     """A record for each step with a fault, in the order of the schedule."""
     stuck = stuck_servers(recording)  # only the very end shows them
     recording = before_final_wait(recording)
-    if not all(fault.key for fault in recording.faults) or not all(skip.cause for skip in recording.skipped):
+    names_steps = all(fault.key for fault in recording.faults) and all(skip.cause for skip in recording.skipped)
+    if not names_steps:
         return released_records(plan, recording)
     steps = {written.key: written for written in _written(plan) if written.step.fault}
     begun = {fault.key for fault in recording.faults}
@@ -198,7 +199,8 @@ def _record(written: Written, turns: Turns, unreached: Shortfall, *, may_skip: b
 
 def _without_cut_off_rounds(written: Written, injections: list[Shortfall | None]) -> list[Shortfall | None]:
     """If the run decides the number of rounds and one was whole, those that its end has cut off don't count."""
-    if written.rounds is not None or None not in injections:
+    has_whole_round = None in injections
+    if written.rounds is not None or not has_whole_round:
         return injections
     return [remark for remark in injections if remark is None or remark.outcome != "never reached"]
 

@@ -41,6 +41,7 @@ BLIND = "no read at {} saw a change"
 BLIND_AFTER = "no read at {} saw a change after its restart"
 ALL_BLIND = "no read saw a change after {} restarted"
 LATE_NS = 2 * SECOND  # a server that restarts again this shortly before the end may get no request by chance
+NEVER = -1  # in place of the time of an answer; before all real times
 LONGEST_NAMES = 40  # characters; a longer list of servers is replaced by their number
 
 
@@ -51,28 +52,28 @@ class _Answers(NamedTuple):
     function: str
     error: str | None
     server: NodeId | None  # None: not recorded
-    last_ns: int  # when the last of them ended; -1 if their outcome is unknown
+    last_ns: int  # when the last of them ended; NEVER if their outcome is unknown
 
 
 def gaps_of(plan: Plan, run: Recording) -> Gaps:
-    """The gaps that a run has or rules out."""
+    """The gaps that a run has or rules out. A `Coverage` is *vacuous* if no check of its operations could fail."""
     groups = list(_grouped(run.history))
     answers = _answers_among(groups)
-    parts = coverages(run.history, run.models)
-    essential = [list(part.essential_gaps()) for part in parts]
-    unmet = [part for part, gaps in zip(parts, essential, strict=True) if any(gap.is_true for gap in gaps)]
-    seen = [part for part in parts if part not in unmet and any(part.witnesses())]
+    essential = [(coverage, list(coverage.essential_gaps())) for coverage in coverages(run.history, run.models)]
+    vacuous = [coverage for coverage, its_gaps in essential if any(gap.is_true for gap in its_gaps)]
+    seen = [coverage for coverage, _ in essential if coverage not in vacuous and any(coverage.witnesses())]
     succeeded = {group.function for group in answers if group.error is None}
-    called = {group.function for group in groups if not any(part.covers(group.workload) for part in unmet)}
+    called = {group.function for group in groups if not any(coverage.covers(group.workload) for coverage in vacuous)}
     gaps: Gaps = {}
     for clause, name, is_true in chain(
-        *essential,
+        *(its_gaps for _, its_gaps in essential),
         (Gap(NO_SUCCESS, function, function not in succeeded) for function in sorted(called - {"cas"})),
-        *(part.other_gaps(succeeded) for part in seen),
+        *(coverage.other_gaps(succeeded) for coverage in seen),
         _of_servers(plan, run, groups, seen) if run.history else (),
         _of_compares(answers, is_called="cas" in called),
     ):
-        gaps.setdefault(clause, {})[name] = is_true or gaps.get(clause, {}).get(name, False)
+        by_name = gaps.setdefault(clause, {})
+        by_name[name] = is_true or by_name.get(name, False)
     if restarting := _still_restarting(run):
         gaps[RESTARTING] = restarting
     if kind_of(plan).has_containers:
@@ -138,35 +139,43 @@ def _of_servers(plan: Plan, run: Recording, groups: Sequence[_Answers], seen: Se
     last_ns = {group.server: group.last_ns for group in sorted(answers, key=lambda group: group.last_ns)}
     # A server that redirects and never answers is idle, even if it has also sent errors.
     replied = ({group.server for group in groups} - _redirecting(run)) | last_ns.keys()
-    latest_ns, restarts_ns = max(last_ns.values(), default=-1), _restarts_ns(run)
+    latest_ns, restarts_ns = max(last_ns.values(), default=NEVER), _restarts_ns(run)
     written_ns = _first_write_ns(run.history) if any(group.function == "write" for group in answers) else 0
     readers = {group.server for group in answers if any(part.may_see(group.workload, group.function) for part in seen)}
     blind = _blind(seen, [server for server in readers if server is not None], 0)
     brief_ns = run.duration_ns // 10  # the few answers of a shorter time may show no change by chance
-    for part in plan.parts:
-        servers = run.topology.services[part.name]
+
+    def of_answering_server(server: NodeId) -> Iterator[Gap]:
+        name, restart_ns = run.topology.name(server), restarts_ns.get(server)
+        yield Gap(IDLE, name, server not in replied)
+        if server in replied:
+            yield Gap(ONLY_ERRORS, name, server not in last_ns)
+        if server not in last_ns:
+            return
+        yield Gap(EARLY, name, last_ns[server] < written_ns)
+        if server in readers and last_ns[server] >= written_ns:
+            yield Gap(BLIND, name, server in blind)
+        if restart_ns is not None:
+            yield Gap(SILENT, name, last_ns[server] < restart_ns)
+            if server in readers and server not in blind and last_ns[server] >= restart_ns + brief_ns:
+                yield Gap(BLIND_AFTER, name, bool(_blind(seen, [server], restart_ns)))
+
+    def of_other_server(server: NodeId) -> Iterator[Gap]:
+        """A server that need not answer clients itself: after its restart, the answers of any server count."""
+        name, restart_ns = run.topology.name(server), restarts_ns.get(server)
+        if restart_ns is not None:
+            yield Gap(ALL_SILENT, name, latest_ns < restart_ns)
+            if seen and latest_ns >= restart_ns + brief_ns:
+                yield Gap(ALL_BLIND, name, not any(any(part.witnesses(restart_ns)) for part in seen))
+
+    for service in plan.parts:
+        servers = run.topology.services[service.name]
         is_called = any(server in last_ns for server in servers)
-        each_answers = is_called and not _redirects(plan, system_in_plan(plan, part.system))
+        each_answers = is_called and not _redirects(plan, system_in_plan(plan, service.system))
         if is_called and not each_answers:
             yield from leader_gaps(run, servers)
         for server in servers:
-            name, restart_ns = run.topology.name(server), restarts_ns.get(server)
-            if each_answers:
-                yield Gap(IDLE, name, server not in replied)
-            if each_answers and server in replied:
-                yield Gap(ONLY_ERRORS, name, server not in last_ns)
-            if each_answers and server in last_ns:
-                yield Gap(EARLY, name, last_ns[server] < written_ns)
-                if server in readers and last_ns[server] >= written_ns:
-                    yield Gap(BLIND, name, server in blind)
-                if restart_ns is not None:
-                    yield Gap(SILENT, name, last_ns[server] < restart_ns)
-                    if server in readers and server not in blind and last_ns[server] >= restart_ns + brief_ns:
-                        yield Gap(BLIND_AFTER, name, bool(_blind(seen, [server], restart_ns)))
-            elif not each_answers and restart_ns is not None:
-                yield Gap(ALL_SILENT, name, latest_ns < restart_ns)
-                if seen and latest_ns >= restart_ns + brief_ns:
-                    yield Gap(ALL_BLIND, name, not any(any(part.witnesses(restart_ns)) for part in seen))
+            yield from of_answering_server(server) if each_answers else of_other_server(server)
 
 
 def _blind(parts: Sequence[Coverage], servers: Iterable[NodeId], since_ns: int) -> set[NodeId | None]:
@@ -222,7 +231,7 @@ def _first_write_ns(history: Sequence[Operation]) -> int:
 def _grouped(history: Sequence[Operation]) -> Iterator[_Answers]:
     """The operations by workload, function, error and server."""
     if isinstance(history, LongHistory):
-        last = "coalesce(max(ended_ns) FILTER (outcome <> 'info'), -1)"
+        last = f"coalesce(max(ended_ns) FILTER (outcome <> 'info'), {NEVER})"
         columns = "workload, function, COLUMNS('^(error|server)$')"  # the runs of earlier releases lack `server`
         rows = history.ask(f"SELECT {last}, {columns} FROM history GROUP BY ALL")
         return (_Answers(name, f, error, by[0] if by else None, at_ns) for at_ns, name, f, error, *by in rows)
@@ -230,14 +239,14 @@ def _grouped(history: Sequence[Operation]) -> Iterator[_Answers]:
     for call in history:
         key, at_ns = (call.workload, call.function, call.error, call.server), call.return_ns
         if at_ns is None:
-            last_ns.setdefault(key, -1)
-        elif at_ns > last_ns.get(key, -1):
+            last_ns.setdefault(key, NEVER)
+        elif at_ns > last_ns.get(key, NEVER):
             last_ns[key] = at_ns
     return (_Answers(*key, at_ns) for key, at_ns in last_ns.items())
 
 
 def _answers_among(groups: Iterable[_Answers]) -> list[_Answers]:
-    return [group for group in groups if group.last_ns >= 0 and _is_answer(group.error)]
+    return [group for group in groups if group.last_ns > NEVER and _is_answer(group.error)]
 
 
 def _is_answer(error: str | None) -> bool:

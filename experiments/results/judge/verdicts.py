@@ -20,7 +20,7 @@ IN_GROUPS = frozenset(get_args(OfGroup))
 
 
 class _Part(NamedTuple):
-    """A part of a run that is judged by itself."""
+    """What is judged by itself: some services, or one group of a service that has many, each with its own leader."""
 
     services: tuple[str, ...]  # () in a run of one system
     group: int | None = None
@@ -45,12 +45,12 @@ def verdicts_of(
     each service, and each group of a service, separately, because two of them may elect a leader in the same term.
 
     Args:
-        views: what `by_service` gives for this run, if the caller has it already.
+        views: the recording of each service, as `by_service` gives it, if the caller has them already.
     """
     verdicts = _verdicts_of(names, run, views)
     failed = [name for name, verdict in verdicts.items() if verdict.valid is False]
-    if failed and run.has_users_system and (vaguer := _without_found_values(run)) is not None:
-        verdicts |= _verdicts_of(filter(_reads_compares, failed), vaguer, None)
+    if failed and run.has_users_system and (weaker := _without_found_values(run)) is not None:
+        verdicts |= _verdicts_of(filter(_reads_compares, failed), weaker, None)
     return verdicts
 
 
@@ -62,7 +62,8 @@ def _without_found_values(run: Recording) -> Recording | None:
     from splitbrain.experiments.measure.checkers.linearizable.models import COMPARE_DIFFERED  # lazy: few runs get here
 
     found = (operation.result for operation in run.history if operation.error == "compare-failed")
-    if next(found, False) is not None or any(value is not None for value in found):
+    has_failed_compare_without_value = next(found, False) is None
+    if not has_failed_compare_without_value or any(value is not None for value in found):
         return None
     history = [replace(op, error=COMPARE_DIFFERED) if op.error == "compare-failed" else op for op in run.history]
     return replace(run, history=history)
@@ -78,27 +79,29 @@ def _verdicts_of(names: Iterable[str], run: Recording, views: Mapping[str, Recor
     if views is None:
         built_in = (name for name in names if name not in run.own.checks)
         views = by_service(run) if any(map(_reads_services, built_in)) else {}
-    verdicts = {}
-    for name in names:
-        checker, service = split_check_name(name)
-        if name in run.own.checks:
-            verdicts[name] = _of_own(name, run)
-        elif service is not None:
-            bound = {checker: run.within_ns[name]} if name in run.within_ns else {}
-            levels = {checker: run.levels.get(name, ())}
-            view = replace(views.get(service, run), within_ns=run.within_ns | bound, levels=levels)
-            groups = _groups(checker, {service: view})
-            if len(groups) > 1:
-                verdicts[name] = _of_each(checker, groups)
-            else:
-                verdicts[name] = _Part((service,)).located(verdict_of(checker, view))
-        elif groups := _groups(checker, views or ({"": run} if has_groups(run) else {})):
-            verdicts[name] = _of_each(checker, groups)
-        else:
-            understood = _understood(checker, run)
-            parts = {_Part(services): part for services, part in connected_parts(understood).items()}
-            verdicts[name] = _of_each(checker, parts) if parts else verdict_of(checker, understood)
-    return verdicts
+    return {name: _of_own(name, run) if name in run.own.checks else _of_built_in(name, run, views) for name in names}
+
+
+def _of_built_in(name: str, run: Recording, views: Mapping[str, Recording]) -> Verdict:
+    checker, service = split_check_name(name)
+    if service is not None:
+        return _of_service(name, service, run, views.get(service, run))
+    if parts := _parts_by_events(checker, views or ({"": run} if has_groups(run) else {})):
+        return _of_each(checker, parts)
+    understood = _understood(checker, run)
+    parts = {_Part(services): part for services, part in connected_parts(understood).items()}
+    return _of_each(checker, parts) if parts else verdict_of(checker, understood)
+
+
+def _of_service(name: str, service: str, run: Recording, view: Recording) -> Verdict:
+    """The verdict of `CHECKER of SERVICE`. A checker looks up its bound and isolation levels by its own name."""
+    checker, _ = split_check_name(name)
+    bound = {checker: run.within_ns[name]} if name in run.within_ns else {}
+    with_settings = replace(view, within_ns=run.within_ns | bound, levels={checker: run.levels.get(name, ())})
+    parts = _parts_by_events(checker, {service: with_settings})
+    if len(parts) > 1:
+        return _of_each(checker, parts)
+    return _Part((service,)).located(verdict_of(checker, with_settings))
 
 
 def _of_own(name: str, run: Recording) -> Verdict:
@@ -133,17 +136,17 @@ def _reads_services(name: str) -> bool:
     return service is not None or not CHECKERS[checker].models
 
 
-def _groups(checker: str, views: Mapping[str, Recording]) -> dict[_Part, Recording]:
-    """The parts that are judged separately: each service, or each of its groups if the checker reads group events.
+def _parts_by_events(checker: str, views: Mapping[str, Recording]) -> dict[_Part, Recording]:
+    """The parts for a checker of events: each service, or each of its groups if the checker reads group events.
 
     {} if the whole run is judged at once.
     """
     parts: dict[_Part, Recording] = {}
-    if not views or (row := CHECKERS[checker]).models:
+    if not views or CHECKERS[checker].models:
         return {}
     for service, view in views.items():
         services = (service,) if service else ()
-        groups = by_group(view) if IN_GROUPS.intersection(row.events) else {}
+        groups = by_group(view) if IN_GROUPS.intersection(CHECKERS[checker].events) else {}
         parts |= {_Part(services, group): group_view for group, group_view in groups.items()} or {_Part(services): view}
     return {} if list(parts) == [_Part(())] else parts
 
@@ -164,11 +167,11 @@ def _of_each(checker: str, views: Mapping[_Part, Recording]) -> Verdict:
 
     Idle parts (see `_is_idle`) are ignored, unless all parts are idle.
     """
-    judgeable = {name: view for name, view in views.items() if CHECKERS[checker].applies_to(view)}
-    verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
-    verdicts = {name: one for name, one in verdicts.items() if not _is_idle(one, views[name])} or verdicts
+    judgeable = {part: view for part, view in views.items() if CHECKERS[checker].applies_to(view)}
+    with_idle = {part: verdict_of(checker, view) for part, view in (judgeable or views).items()}
+    verdicts = {part: verdict for part, verdict in with_idle.items() if not _is_idle(verdict, views[part])} or with_idle
     worst_verdict = worst_of(verdicts.values())
-    worst = next(name for name, verdict in verdicts.items() if verdict is worst_verdict)
+    worst = next(part for part, verdict in verdicts.items() if verdict is worst_verdict)
     return Verdict(
         valid=worst_verdict.valid,
         checked=sum(verdict.checked for verdict in verdicts.values()),

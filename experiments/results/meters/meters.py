@@ -238,7 +238,7 @@ class PrometheusCollector:
 
     def _of_nodes(self) -> Iterator[Metric]:
         servers = [node for node in self._up if node in self._topology.servers]
-        hit = Counter(node for event in self._active.values() for node in event.nodes)
+        active_faults = Counter(node for event in self._active.values() for node in event.nodes)
         for node in servers:
             yield self._of_node("splitbrain_node_up", node, self._up[node])
         for node in servers:
@@ -246,14 +246,14 @@ class PrometheusCollector:
         if self._terms:
             for node in servers:
                 for role in ROLES:
-                    plays = node in self._roles and self._roles[node].role == role
-                    yield self._of_node("splitbrain_node_role", node, plays, role=role)
+                    has_role = node in self._roles and self._roles[node].role == role
+                    yield self._of_node("splitbrain_node_role", node, has_role, role=role)
         for node, term in self._terms.items():
             yield self._of_node("splitbrain_node_term", node, term)
         for node, index in self._committed.items():
             yield self._of_node("splitbrain_node_commit_index", node, index)
         for node in servers:
-            yield self._of_node("splitbrain_node_faults_active", node, hit[node])
+            yield self._of_node("splitbrain_node_faults_active", node, active_faults[node])
         for node, busy_ns in self._busy_ns.items():
             yield self._of_node("splitbrain_node_cpu_busy_seconds", node, busy_ns / 1e9)
         for node, depth in self._queue_max.items():

@@ -92,7 +92,7 @@ def _partition_title(fault: FaultRecord, topology: Topology) -> str:
     first, second = (_service(side, topology) or nodes_text(side, topology) for side in sides)
     if fault.sides.sign == "-x->":
         return f"{first} can't send to {second}"
-    if fault.sides.sign != "|":
+    if fault.sides.sign != "|":  # it is `<-x-`
         return f"{second} can't send to {first}"
     has_all_servers = set(topology.servers) <= {*sides[0], *sides[1]}
     is_between_services = all(_service(side, topology) for side in sides)

@@ -46,7 +46,7 @@ def key_metrics(runs: Iterable[Metrics]) -> list[str]:
 
 
 def as_in_cells(names: Iterable[str], summaries: Iterable[Summary | None]) -> list[str]:
-    """These metrics without those on stale reads, if any run's cells mean something else by that word.
+    """These metrics without those on stale reads, if a run's table of harms means something else by that word.
 
     In a store that keeps only the last write, the metrics call a read of that write stale if it lacks a sibling.
     """

@@ -63,7 +63,7 @@ def steps_of(part: Span, whole: Span) -> range:
 
 
 def _pool_steps(table: Table, pool: Pool) -> PoolSteps:
-    """A pool over time. Each step has a digit for the tenths of it in which the pool was served, at most 9."""
+    """Users who fared alike, in STEPS equal times. A digit counts the tenths in which they were served, at most 9."""
     digits = ""
     for step in divided(table.span, STEPS):
         down_share = pool.downtime.share(step)
