@@ -200,31 +200,3 @@ def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]
     if rounding_hides_change:
         return side_texts(spreads, partial(precise_text, unit=rows[0].unit), as_range=medians_hide_change)
     return texts
-
-
-def direction_of_changes(findings: Sequence[Finding]) -> str:
-    """Some findings in a word or two, such as `probably worse`; empty unless some change is at least probable.
-
-    A trade-off is as certain as the less certain of its gain and its loss. A gain beside a possible loss is not named.
-    """
-    worse = _highest_certainty(findings, "worse")
-    better = _highest_certainty(findings, "better")
-    if worse is Certainty.POSSIBLE and any(finding.word == "worse" for finding in findings):
-        better = Certainty.POSSIBLE  # it may be a trade-off
-    certainty_by_direction = {
-        "a trade-off": min(worse, better),
-        "worse": worse,
-        "better": better,
-        "different": _highest_certainty(findings, "changed"),
-    }
-    for direction, certainty in certainty_by_direction.items():
-        if certainty is Certainty.SURE:
-            return direction
-        if certainty is Certainty.PROBABLE:
-            return f"probably {direction}"
-    return ""
-
-
-def _highest_certainty(findings: Sequence[Finding], word: str) -> Certainty:
-    """POSSIBLE also if there is no finding in this direction, since neither case is named."""
-    return max((finding.certainty for finding in findings if finding.word == word), default=Certainty.POSSIBLE)

@@ -5,9 +5,9 @@ from typing import Any
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
+from splitbrain.experiments.compare.answer.scenario_cells import cell_records
 from splitbrain.experiments.compare.answer.sentences import sentence, sentences
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.sides.scenarios import cell_records
 
 
 def verdict_sentences(comparison: Comparison) -> list[str]:

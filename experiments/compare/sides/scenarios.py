@@ -5,11 +5,7 @@ runs at each place, that is, at each node or region that the scenario's fault wa
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
 
-from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.answer.findings import direction_of_changes, findings_of
-from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE, ComparableSide, Matched, match
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.store import StoredRun
@@ -59,33 +55,6 @@ def tables_by_design(
         if len(runs_by_letter) > 1:
             runs_by_title = {titles[letter]: runs for letter, runs in runs_by_letter.items()}
             yield design, tuple(runs_by_letter), table_of(runs_by_title)
-
-
-def cell_records(comparison: Comparison) -> Iterator[dict[str, Any]]:
-    """The cells of all sides as plain values, each with the direction of its `change` at all places together."""
-    findings_by_run = _gains_and_losses_by_run(comparison)
-    has_column_for_each_side = len(comparison.survival) == 1
-    for side, table in zip(comparison.sides, comparison.survival, strict=False):
-        for cell in table.records():
-            title = cell["design"] if has_column_for_each_side else side.title
-            findings: list[Finding] = []
-            if title != comparison.title(BASELINE):
-                run_ids = [run_id for place in cell["places"] for run_id in place["runs"]]
-                for run_id in run_ids:
-                    findings += findings_by_run.get(run_id, ())
-            yield {"side": title, **cell, "change": direction_of_changes(findings)}
-
-
-def _gains_and_losses_by_run(comparison: Comparison) -> dict[str, list[Finding]]:
-    """By the id of a run, its side's gains and losses in each part that has the run, except `Finding.is_unearned`."""
-    findings_by_run: dict[str, list[Finding]] = {}
-    for part in comparison.parts:
-        for side in part.sides[1:]:
-            findings = findings_of(part, side.letter)
-            earned = [finding for finding in findings if finding.word != "changed" and not finding.is_unearned]
-            for run_id in side.runs:
-                findings_by_run.setdefault(run_id, []).extend(earned)
-    return findings_by_run
 
 
 def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]) -> dict[str, dict[str, Matched]]:

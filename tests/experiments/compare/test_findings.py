@@ -6,8 +6,8 @@ from support.stores.made_up_users import Harm, compared, table
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.finding import Finding
-from splitbrain.experiments.compare.answer.findings import direction_of_changes
 from splitbrain.experiments.compare.answer.outcome import OpenQuestion, SideVerdict, verdicts_of
+from splitbrain.experiments.compare.answer.scenario_cells import direction_of_changes
 from splitbrain.experiments.compare.answer.sentences import sentence
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.users.measures import DOWNTIME, SERVED

@@ -6,13 +6,13 @@ from support.stores.compared_runs import stored
 from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare.answer.scenario_cells import cell_records
 from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.sides.all_pairs import identical_scenarios, pair_sides
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, match
 from splitbrain.experiments.compare.sides.points import scenario_titles, split_by_point
 from splitbrain.experiments.compare.sides.prepared import prepare
 from splitbrain.experiments.compare.sides.scenarios import (
-    cell_records,
     runs_in_shared_cells,
     shown_tables,
     tables_by_design,
