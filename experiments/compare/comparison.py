@@ -111,6 +111,11 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     votes: bool = True  # whether it enters the verdict if it is shown; else it only explains
     window: str = ""  # in `cells`: when; empty for the whole run
 
+    @property
+    def likely_word(self) -> Word:
+        """Its `word`, except that a large change that the seeds can't confirm counts as what it looks like."""
+        return self.looks or self.word
+
 
 class AnomalyRow(NamedTuple):
     """The proven counts of an anomaly on side a and on one other side."""

@@ -2,6 +2,9 @@
 
 Terms
     letter      names a side in the data; the baseline is `a`
+    part        the comparison at one scenario, variant or matrix point; the whole comparison if it has only one
+    pair        the runs of the baseline (`a`) and of one side (`b`) that have a partner; `matched` has one by letter
+    to vote     to enter the verdict; a metric that is shown without a vote only explains
     word        the direction of a change: `worse` (a loss), `better` (a gain), or `changed` if neither way is better
     confirmed   a finding is sure, probable or possible; the first two are confirmed, and only they can fail a gate
     gate        the pass or fail of `compare --fail-on`

@@ -41,14 +41,14 @@ def _collect_findings(part: Comparison, letter: str) -> tuple[Finding, ...]:
     findings += _findings_on_metrics(part, letter)
     pair = part.matched.get(letter)
     for finding in with_new_harms(list(findings_on_users(part, letter)), part, letter):
-        findings.append(finding._replace(has_lag=finding.has_lag or _is_open(finding, pair)))
+        findings.append(finding._replace(has_lag=finding.has_lag or _is_left_open_by_lag(finding, pair)))
 
     is_calm = pair is not None and not any(run.plan.chaos for run in (*pair.a, *pair.b))
     unearned = unearned_words(part, letter)
     return tuple(finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned) for finding in findings)
 
 
-def _is_open(finding: Finding, pair: Matched | None) -> bool:
+def _is_left_open_by_lag(finding: Finding, pair: Matched | None) -> bool:
     """Whether the machine's lag leaves open, on either side, the metric that is most like a finding's measure."""
     if pair is None or finding.measure is None:
         return False
@@ -89,7 +89,7 @@ def _findings_on_anomalies(part: Comparison, letter: str) -> Iterator[Finding]:
         if row.of != letter or not _is_voting_change(row):
             continue
         pair = part.matched[letter]
-        runs_of_worse_side = pair.b if _likely_word(row) == "worse" else pair.a
+        runs_of_worse_side = pair.b if row.likely_word == "worse" else pair.a
         # Without a proof the count is that of a metric, whose title is more cautious: `lost or lagging writes`.
         has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs_of_worse_side)
         title = anomaly.title if has_proof else title_of(row.name)
@@ -111,7 +111,7 @@ def unjudged_latencies(part: Comparison, letter: str) -> Iterator[Finding]:
     if not part.users or any(finding.word == "worse" for finding in findings_of(part, letter)):
         return
     for row in part.metrics:
-        is_tested_loss = row.of == letter and row.p is not None and _likely_word(row) == "worse"
+        is_tested_loss = row.of == letter and row.p is not None and row.likely_word == "worse"
         if row.name in PERCENTILES and is_tested_loss and row.a and row.b and row.b >= EACH_FACTOR * row.a:
             yield _finding_on_row(part, row, metric_texts(part, row))
 
@@ -125,9 +125,9 @@ def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
     for row in part.shown:
         if row.of != letter or not row.spread_a or not row.spread_b:
             continue
-        if not row.votes and _likely_word(row) in ("worse", "changed"):
+        if not row.votes and row.likely_word in ("worse", "changed"):
             low, high = sorted((row.spread_a.median, row.spread_b.median))
-        elif row.votes and not row.better and _likely_word(row) in UNDECIDED:
+        elif row.votes and not row.better and row.likely_word in UNDECIDED:
             low, high = sorted((row.spread_a.high, row.spread_b.high))
         else:
             continue
@@ -135,18 +135,13 @@ def unjudged_changes(part: Comparison, letter: str) -> Iterator[Finding]:
             yield _finding_on_row(part, row, metric_texts(part, row))._replace(word="changed")
 
 
-def _likely_word(row: MetricRow) -> str:
-    """A row's classification. A large change that the seeds can't confirm counts as what it looks like."""
-    return row.looks or row.word
-
-
 def _is_voting_change(row: MetricRow) -> bool:
-    return row.votes and _likely_word(row) in CHANGES
+    return row.votes and row.likely_word in CHANGES
 
 
 def _finding_on_row(part: Comparison, row: MetricRow, texts: dict[str, str]) -> Finding:
     finding = Finding(
-        word=_likely_word(row),
+        word=row.likely_word,
         certainty=Certainty.PROBABLE if row.looks else Certainty.SURE,
         kind="metric",
         name=row.name,
@@ -181,7 +176,7 @@ def metric_texts(part: Comparison, row: MetricRow) -> dict[str, str]:
 
 def is_shown_as_range(row: MetricRow) -> bool:
     """Whether a metric changed in a way that its medians don't show."""
-    return _likely_word(row) in CHANGES and (row.medians_disagree or row.a == row.b)
+    return row.likely_word in CHANGES and (row.medians_disagree or row.a == row.b)
 
 
 def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]) -> dict[str, str]:
@@ -193,7 +188,7 @@ def _value_texts(rows: Sequence[MetricRow], format_short: Callable[[float], str]
     spreads = {BASELINE: rows[0].spread_a}
     for row in rows:
         spreads[row.of] = row.spread_b
-    changed_rows = [row for row in rows if _likely_word(row) in CHANGES]
+    changed_rows = [row for row in rows if row.likely_word in CHANGES]
     medians_hide_change = any(is_shown_as_range(row) for row in rows)
     texts = side_texts(spreads, format_short, as_range=medians_hide_change)
     rounding_hides_change = any(texts.get(row.of) == texts.get(BASELINE) for row in changed_rows)

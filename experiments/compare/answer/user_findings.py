@@ -1,8 +1,13 @@
 """Turns the changed cells of the table of users into findings: the main gain and the main loss of each measure.
 
 That table has a section for each measure (such as downtime or latency p50) and period, a row for each group of users,
-and a column for each side. A move is a cell that differs from the baseline's. Moves that only follow from something
-else are dropped; of the others, the largest of each measure and direction becomes a finding.
+and a column for each side. A period is one window of time, such as `during crash`, or several *joined*.
+
+A *move* is a cell that differs from the baseline's. Its size is in *levels*, a scale that all measures share: a p50
+from 100 to 150 ms is one level worse. Moves that only follow from something else are dropped; of the others, the
+largest of each measure and direction becomes a finding.
+
+A sentence has a row's *quoted* values: a downtime as the share of requests served, a percentile of only the answers.
 """
 
 from collections.abc import Iterator, Sequence
@@ -15,17 +20,17 @@ from splitbrain.experiments.compare.answer.leaders import ends_with_other_leader
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.compare.users.measures import (
+    ALL_LATENCIES,
     DOWNTIME,
-    LATENCIES,
+    LATENCY_PERCENTILES,
     MEASURES,
     MEDIAN,
     SERVED,
     THROUGHPUT,
-    WAITS,
     Measure,
     quoted_measure,
 )
-from splitbrain.experiments.compare.users.periods import STEADY
+from splitbrain.experiments.compare.users.periods import STEADY, WHOLE_RUN
 from splitbrain.experiments.compare.users.user_changes import CellChange, Section, UserRow
 from splitbrain.experiments.compare.words import has_lag_bound, side_texts
 from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
@@ -57,8 +62,7 @@ class _Move(NamedTuple):
 
     @property
     def is_after_first_fault(self) -> bool:
-        """Whether its period is that of a fault or a later one, and not the whole run."""
-        return self.section.phase not in ("", STEADY)
+        return self.section.phase not in (WHOLE_RUN, STEADY)
 
     @property
     def rank(self) -> tuple[bool, bool, float, str]:
@@ -102,12 +106,14 @@ def _moves_in_column(part: Comparison, column: int) -> list[_Move]:
 
 
 def _without_latencies_due_to_election(moves: Sequence[_Move]) -> list[_Move]:
-    """Keep a move of a latency only if some latency had moved in that direction before the faults.
+    """Keep a move of any latency only if a percentile had moved in that direction before the faults.
 
     This is for sides whose new leaders fell into different regions by chance, which changes the latencies by itself.
+    The mean is no such evidence, since its period may include the time after the faults.
     """
-    words_before_faults = {move.change.word for move in moves if move.measure in LATENCIES and move.is_before_faults}
-    return [move for move in moves if move.measure not in WAITS or move.change.word in words_before_faults]
+    of_percentiles = [move for move in moves if move.measure in LATENCY_PERCENTILES]
+    words_before_faults = {move.change.word for move in of_percentiles if move.is_before_faults}
+    return [move for move in moves if move.measure not in ALL_LATENCIES or move.change.word in words_before_faults]
 
 
 def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, letter: str) -> list[_Move]:
@@ -123,7 +129,7 @@ def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, l
     word = _direction_of_throughput(part, letter)
     if not any(move.measure is THROUGHPUT and move.change.word == word and move.is_confirmed for move in moves):
         return moves
-    if word == "better" and _outage_ms(pair.b) > max(LONGER * _outage_ms(pair.a), LEAST_OUTAGE_MS):
+    if word == "better" and _has_longer_outage(pair.b, than=pair.a):
         return moves
     return [move for move in moves if move.measure not in (DOWNTIME, SERVED) or move.change.word == word]
 
@@ -136,6 +142,10 @@ def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
     return None
 
 
+def _has_longer_outage(runs: Sequence[StoredRun], *, than: Sequence[StoredRun]) -> bool:
+    return _outage_ms(runs) > max(LONGER * _outage_ms(than), LEAST_OUTAGE_MS)
+
+
 def _outage_ms(runs: Sequence[StoredRun]) -> float:
     """The median time without answers of the runs whose faults added any; else 0."""
     outages = (longest_outage(run.summary.impact.harms) for run in runs if run.summary and run.summary.impact)
@@ -146,7 +156,7 @@ def _finding(moves: Sequence[_Move], part: Comparison, column: int) -> Finding:
     """The finding for the moves of one measure in one direction."""
     main = _main_move(moves)
     row = main.row
-    spreads = row.quoted if main.measure in LATENCIES else row.spreads
+    spreads = main.section.reported_spreads(row)
     both = (spreads[0], spreads[column])
     finding = Finding(
         word=main.change.word,

@@ -159,9 +159,8 @@ class PhaseCells:
 
 
 def _mark_of(change: MetricRow) -> str:
-    """One of "better", "worse" and "". `looks` stands in for `word` where too few seeds leave a change unconfirmed."""
-    word = change.looks or change.word
-    return word if word in ("better", "worse") else ""
+    """One of "better", "worse" and "", also if too few seeds leave the change unconfirmed."""
+    return change.likely_word if change.likely_word in ("better", "worse") else ""
 
 
 def _larger_groups(groups: Groups) -> list[PhaseUsers]:

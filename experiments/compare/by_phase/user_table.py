@@ -105,7 +105,7 @@ def _exceeds_steady(section: PhaseSection, changes: Changes) -> bool:
             continue
         steady_metric = group_metric.users._replace(phase=STEADY).metric(section.metric)
         steady_change = changes.get((steady_metric, cell.change.of))
-        if not steady_change or (steady_change.looks or steady_change.word) != cell.mark:
+        if not steady_change or steady_change.likely_word != cell.mark:
             return True
         if weighted_levels(cell.change) >= weighted_levels(steady_change) + OBVIOUS:
             return True

@@ -1,5 +1,13 @@
 """Tests the change of each metric, checker and expectation between two sides.
 
+Terms
+    side     a set of runs, named by a letter. `a` is the baseline, and `b` stands for the side that is compared with it
+    matched  the runs of those two that have a partner; they are *paired* if partners have the same seed
+    word     what a test says of a change, such as `worse`; `looks` is what a large, unconfirmed change seems to be
+    least    the smallest change that matters
+    spread   a side's median over its seeds, with their range; a *bound* is a value whose true size may be larger
+    family   tests that are corrected together, so that many tests raise no more false alarms than one
+
 Metrics
     rows.py            the entry point: a row for each metric
     shown_metrics.py   which of them are shown, and which count towards the verdict

@@ -39,8 +39,7 @@ def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[
             anomalies.append(anomaly)
             family.append(_measured_at_worst_point(anomaly, letter, matched))
     for anomaly, row in zip(anomalies, classified_rows(family, other_tests=other_tests), strict=True):
-        is_worse = (row.looks or row.word) == "worse"
-        if not is_worse and _is_in_doubt(anomaly, sides[row.of]):
+        if row.likely_word != "worse" and _is_in_doubt(anomaly, sides[row.of]):
             yield AnomalyRow(anomaly, replace(row, word="unknown", looks=None, note="some runs can't show it"))
         else:
             yield AnomalyRow(anomaly, row)

@@ -1,5 +1,12 @@
 """Finds the sides of a comparison, pairs their runs, and names them.
 
+Terms
+    side    a set of runs, named by a letter; the first, `a`, is the baseline
+    design  what runs have in common apart from their seed and scenario
+    group   the runs of one command
+    pair    the runs of the baseline and of one other side that have a partner (`Matched`)
+    point   a scenario, variant or matrix point that both have; the comparison at one point is a *part*
+
 Finding
     named.py         the sides that some names or filters stand for in a store
     split.py         a side for each design in any selection of runs

@@ -1,6 +1,8 @@
 """Tests what each group of users got in each period, against the baseline. Start with user_tests.py.
 
 Terms
+    pair     the runs of the baseline (`a`) and of one side (`b`) that have a partner on the other side (`Matched`)
+    part     the comparison at one scenario, variant or matrix point; in it, a letter names each side
     group    the users of one region, workload and function, such as the reads from eu-west-1
     crowd    one or more groups of a workload, whose requests are counted together
     measure  what is judged, such as the downtime or the latency p50

@@ -6,18 +6,18 @@ from math import inf
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_values import Cell, Crowd, RunValues, UserGroup
 from splitbrain.experiments.compare.users.measures import (
+    ALL_LATENCIES,
     ANSWERED,
     BY_FUNCTION,
     DOWNTIME,
     FAILED,
     FAILOVER,
-    LATENCIES,
+    LATENCY_PERCENTILES,
     LEAST_REQUESTS,
     MEAN,
     REFUSED,
     TAIL,
     TAIL_REQUESTS,
-    WAITS,
     Measure,
 )
 from splitbrain.experiments.compare.users.periods import period_without_faults, periods_of
@@ -98,7 +98,9 @@ class Cells:
 
     def counts_only_answers(self, cell: Cell, pair: Matched) -> bool:
         """Whether a cell is a mean latency, or a percentile that the unanswered requests of some run would hide."""
-        return cell.measure is MEAN or (cell.measure in LATENCIES and inf in self.values(cell, (*pair.a, *pair.b)))
+        return cell.measure is MEAN or (
+            cell.measure in LATENCY_PERCENTILES and inf in self.values(cell, (*pair.a, *pair.b))
+        )
 
     def answered_latencies_ms(
         self, cell: Cell, runs: Sequence[StoredRun], *, up_to_ms: float = inf
@@ -119,7 +121,7 @@ class Cells:
 
     def with_lag_bound(self, spread: OverSeeds | None, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
         """Some values of a cell, marked as only a bound if they are latencies that the machine's lag leaves open."""
-        if spread is None or self.without_lag is None or cell.measure not in WAITS:
+        if spread is None or self.without_lag is None or cell.measure not in ALL_LATENCIES:
             return spread
         best = self.without_lag.spread(cell, runs)
         if best is None or best.median >= spread.median or spread.median == inf:

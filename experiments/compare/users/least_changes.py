@@ -6,6 +6,7 @@ from statistics import fmean
 from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import (
+    ALL_LATENCIES,
     DOWNTIME,
     FAILOVER,
     LEAST_REQUESTS,
@@ -14,7 +15,6 @@ from splitbrain.experiments.compare.users.measures import (
     SERVED,
     STALE,
     TAIL,
-    WAITS,
 )
 from splitbrain.experiments.compare.users.samples import Sample
 
@@ -46,7 +46,7 @@ def matters(sample: Sample, cells: Cells, matched: Matched) -> bool:
         return True
     if measure in (SERVED, *OUTCOMES, STALE):
         return _shares_differ(low, high, fewer_requests)
-    if measure in WAITS:
+    if measure in ALL_LATENCIES:
         return _has_enough_requests(sample, fewer_requests)
     # This is the throughput, where few requests on one side are the very change.
     return _has_enough_requests(sample, more_requests)

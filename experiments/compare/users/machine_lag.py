@@ -23,13 +23,13 @@ from splitbrain.experiments.compare.sides.pairing import Matched
 from splitbrain.experiments.compare.users.cell_values import Cell
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.measures import (
+    ALL_LATENCIES,
     ANSWERED,
     FAILOVER,
     LARGE,
     MEDIAN,
     STALE,
     THROUGHPUT,
-    WAITS,
     Measure,
 )
 from splitbrain.experiments.compare.users.user_changes import CellChange
@@ -134,7 +134,7 @@ def _is_cell_due_to_lag(cell: Cell, word: str, cells: Cells, matched: Matched) -
     def value_without_lag(run: StoredRun) -> float | None:
         """None if the run has no value, or if its lag has an unknown effect on it."""
         (value,) = best_cells.judged_values(cell, [run], matched)
-        if value is None or run.summary is None or cell.measure in WAITS:
+        if value is None or run.summary is None or cell.measure in ALL_LATENCIES:
             return value
         lag = lag_of(run.summary)
         if lag.hides_answers or (lag.is_large and cell.measure in (STALE, FAILOVER)):
@@ -194,7 +194,7 @@ def without_lag_changes(part: Comparison, matched: Mapping[str, Matched]) -> Com
         if row.shown and _is_metric_due_to_lag(row, matched[row.of]):
             metrics.append(replace(row, word="unknown", looks=None, note=MAY_BE_LAG))
             if row.votes:
-                unknown.append(UnknownChange(row.of, row.looks or row.word, title_of(row.name)))
+                unknown.append(UnknownChange(row.of, row.likely_word, title_of(row.name)))
         else:
             metrics.append(row)
     for result in part.judged:
@@ -216,13 +216,12 @@ def _with_lag_bounds(row: MetricRow, matched: Matched) -> MetricRow:
 
 def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
     metric = metric_definition(row.name)
-    word = row.looks or row.word
-    if word not in CHANGES or metric.is_anomaly:
+    if row.likely_word not in CHANGES or metric.is_anomaly:
         return False
     if is_about_staleness(metric) and not (row.a and row.b):
         return False
     tested = matched.for_performance() if metric.of_performance else matched
-    for sides in _worse_and_better(word, tested):
+    for sides in _worse_and_better(row.likely_word, tested):
         measured = sides.means(partial(values_of, row.name))
         best = sides.means(lambda runs: [best_value(row.name, summary) for summary in _summaries(runs)])
         if _has_lag(sides.worse) and is_due_to_lag(measured, best, has_equal_lag=sides.has_equal_lag):

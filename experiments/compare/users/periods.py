@@ -17,6 +17,7 @@ from splitbrain.experiments.measure.users.windows import FaultSpan, Window, wind
 SAME_TIME_NS = 250_000_000  # times this close count as equal, since in real time a step is never quite on time
 SHORTEST_NS = 50_000_000  # two begins or ends of faults that are closer count as one
 STEADY = "phase=steady"  # the phase of a period that includes the time before the faults
+WHOLE_RUN = ""  # the phase of the whole run, whose metrics have no label
 _CALM = ("before", "after")
 _JOINED = {"without a fault": _CALM, "during faults": ("during",), "just after faults": ("recovery",)}
 
@@ -46,11 +47,11 @@ class Period:
 
     @property
     def phase(self) -> str:
-        """The label of the most similar phase of the metrics, such as `during=crash`; empty for the whole run."""
+        """The label of the most similar phase of the metrics, such as `during=crash`."""
         if "before" in self.stages:
             return STEADY
         if self.is_whole_run:
-            return ""
+            return WHOLE_RUN
         when = "during" if "during" in self.stages else "after"
         return f"{when}={self.fault or 'faults'}"
 

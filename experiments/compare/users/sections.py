@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.crowds import alike_crowds, crowd_title
 from splitbrain.experiments.compare.users.measures import (
     DOWNTIME,
-    LATENCIES,
+    LATENCY_PERCENTILES,
     MEASURES,
     MEDIAN,
     SERVED,
@@ -108,7 +108,7 @@ def _quoted_spread(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> OverS
 
 def _quoted_values(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:
     """Each run's value of the `quoted_measure`. A latency is quoted for the answered requests."""
-    if cell.measure in LATENCIES:
+    if cell.measure in LATENCY_PERCENTILES:
         return cells.answered_latencies_ms(cell, runs)
     return cells.values(cell._replace(measure=quoted_measure(cell.measure)), runs)
 

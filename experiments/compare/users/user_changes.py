@@ -4,7 +4,7 @@ from enum import IntEnum
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.answer.minority import Minority
-from splitbrain.experiments.compare.users.measures import MEASURES_BY_NAME, Measure
+from splitbrain.experiments.compare.users.measures import LATENCY_PERCENTILES, MEASURES_BY_NAME, Measure
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.overview.cell import Mark
 
@@ -67,7 +67,7 @@ class Section(NamedTuple):
     measure_name: str  # a `Measure` holds a function, which the store's cache can't keep
     title: str  # `latency p50 during crash (2 to 6 s)`
     when: str  # the title of its period; empty for the whole run
-    phase: str  # the most similar label of metrics: `during=crash`
+    phase: str  # the most similar label of metrics: `during=crash`; WHOLE_RUN or STEADY of `periods.py`
     seconds: float
     is_joined: bool  # whether it has several windows
     is_main: bool  # whether it is of interest without a change
@@ -76,3 +76,10 @@ class Section(NamedTuple):
     @property
     def measure(self) -> Measure:
         return MEASURES_BY_NAME[self.measure_name]
+
+    def reported_spreads(self, row: UserRow) -> tuple[OverSeeds | None, ...]:
+        """A row's values for tables and the JSON, in the unit of the measure.
+
+        A percentile that changed is that of the answers, as in the sentence: requests without one can make it infinite.
+        """
+        return row.quoted if row.quoted and self.measure in LATENCY_PERCENTILES else row.spreads

@@ -6,7 +6,6 @@ from typing import NamedTuple
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE
-from splitbrain.experiments.compare.users.measures import LATENCIES
 from splitbrain.experiments.compare.users.user_changes import Section
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import Row, VariantCell, spread_cell
@@ -30,9 +29,8 @@ def users_table(part: Comparison) -> DetailTable:
 def user_rows(section: Section) -> Iterator[Row]:
     """The rows of one section of that table."""
     for row in section.rows:
-        spreads = row.quoted if row.quoted and section.measure in LATENCIES else row.spreads  # as the sentence has it
         cells = []
-        for spread, change in zip(spreads, row.changes, strict=True):
+        for spread, change in zip(section.reported_spreads(row), row.changes, strict=True):
             cells.append(spread_cell(spread, section.measure.text, change.mark if change else ""))
         yield Row("", row.title, tuple(cells))
 
