@@ -74,10 +74,10 @@ def compare_sides(
     names = name_sides([Runs(side.name, runs) for side, runs in measured])
 
     # A run that was made only to measure the harms of others has now served, and is not compared itself.
-    compared = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
-    differs = differences({side.letter: runs for side, runs in compared})
-    json_titles = released_titles(compared, differs)
-    compared = _with_titles(compared, json_titles.values() if for_json else names.screen_titles)
+    untitled = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
+    differs = differences({side.letter: runs for side, runs in untitled})
+    json_titles = released_titles(untitled, differs)
+    compared = _with_titles(untitled, json_titles.values() if for_json else names.screen_titles)
 
     all_pairs = pair_sides(compared, scenario_tables, pooled=pooled)
     shown = shown_metrics(all_pairs.runs, metrics, every=every, labelled=labelled)

@@ -40,10 +40,11 @@ def fabric_sentences(comparison: Comparison) -> list[str]:
     if len(items_by_point) <= MOST_POINTS:
         return [_sentence(point, fabrics, items) for point, items in items_by_point.items()]
 
-    others = [point for point, items in items_by_point.items() if any(item.state != "agree" for item in items)]
-    count = f"In {len(items_by_point) - len(others)} of {len(items_by_point)} cases, {fabrics} agree in everything."
-    sentences = [count, *(_sentence(point, fabrics, items_by_point[point]) for point in others[:MOST_POINTS])]
-    if unstated := others[MOST_POINTS:]:
+    not_agreed = [point for point, items in items_by_point.items() if any(item.state != "agree" for item in items)]
+    agreeing_count = len(items_by_point) - len(not_agreed)
+    sentences = [f"In {agreeing_count} of {len(items_by_point)} cases, {fabrics} agree in everything."]
+    sentences += [_sentence(point, fabrics, items_by_point[point]) for point in not_agreed[:MOST_POINTS]]
+    if unstated := not_agreed[MOST_POINTS:]:
         sentences.append(f"`--full` also has {listed(unstated)}.")
     return sentences
 
@@ -95,7 +96,8 @@ def _outage(comparison: Comparison, part: Comparison) -> Iterator[_Item]:
 
 def _numbers(part: Comparison) -> Iterator[_Item]:
     """The metrics that both sides have, unless they are always 0. With `--metric`, only the named ones."""
-    names = (*NUMBERS, *own_among(part.named)) if part.matched else [row.name for row in part.shown]
+    judges_users = bool(part.matched)  # `--metric` turns that off
+    names = (*NUMBERS, *own_among(part.named)) if judges_users else [row.name for row in part.shown]
     rows = {row.name: row for row in part.metrics}
     for row in (rows[name] for name in names if name in rows):
         if row.spread_a and row.spread_b and (row.spread_a.high or row.spread_b.high):
@@ -120,7 +122,8 @@ def _are_near(row: MetricRow, a: float, b: float) -> bool:
     low, high = sorted((a, b))
     least = row.least if row.least_is == "absolute" else row.least * low
     if row.unit == "share":
-        least = max(least, SAME_HARM * (1 - high if row.better == "higher" else low))
+        smaller_harm = 1 - high if row.better == "higher" else low
+        return high - low <= max(least, SAME_HARM * smaller_harm)
     return high - low <= least
 
 

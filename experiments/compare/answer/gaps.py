@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.answer.doubts import DUE_TO_LAG
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow
 from splitbrain.experiments.compare.metrics.anomalies import anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.sides.pairing import BASELINE, ComparableSide, Matched, Side, unmatched
+from splitbrain.experiments.compare.sides.points import WHOLE
 from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
 from splitbrain.experiments.define.plan.scenarios import design_of
@@ -44,7 +45,7 @@ def gaps_by_side(
         metrics: those to which the user limited the comparison, if any.
     """
     baseline, *others = sides
-    with_unknown_changes = {change.of for part in parts for change in part.due_to_lag}
+    letters_with_lag_changes = {change.of for part in parts for change in part.due_to_lag}
     gaps = {}
     for other in others:
         letter = other.side.letter
@@ -54,7 +55,7 @@ def gaps_by_side(
         lines = (
             *missing_partners(baseline, other, matched[letter], in_cells),
             *lost_clients((baseline, other)),
-            *late_machine((baseline, other), explains_change=letter in with_unknown_changes),
+            *late_machine((baseline, other), explains_change=letter in letters_with_lag_changes),
             *unequal_faults({point: {letter: pair} for point, pair in pair_by_point.items()}),
             *missing_checks(both, judged),
             *missing_deliveries(*both, matched[letter], tables),
@@ -113,7 +114,7 @@ def unjudged_anomalies(side: Side, points: Iterable[Matched], metrics: Sequence[
 def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]:
     """A line if the sides of some points ran under unequal faults, with the remedy unless that was intended."""
     unequal = {point: sides for point, sides in points.items() if not all(map(has_equal_faults, sides.values()))}
-    where = f" in {listed(list(unequal), most=2)}" if any(unequal) else ""  # a sole point has the name ""
+    where = f" in {listed(list(unequal), most=2)}" if unequal.keys() - {WHOLE} else ""
     pairs = [pair for sides in unequal.values() for pair in sides.values()]
     if any(map(has_unequal_times, pairs)):
         yield (

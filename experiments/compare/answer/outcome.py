@@ -64,7 +64,7 @@ class SideVerdict(NamedTuple):
     not_tested: tuple[str, ...] = ()  # the clauses of `not_compared` that name a step which one side was spared
     unearned: tuple[Finding, ...] = ()  # confirmed, but in favour of such a side; only a gate counts them
     look_worse: tuple[str, ...] = ()  # the titles of what is undecided, and has worse values than the baseline
-    unknown_words: frozenset[str] = frozenset()  # the directions of the large changes that lag leaves open
+    words_open_by_lag: frozenset[str] = frozenset()  # the directions of the large changes that lag leaves open
 
     def confirmed(self, word: str) -> tuple[Finding, ...]:
         """The findings that are at least probable, in one direction: worse, better or changed."""
@@ -112,9 +112,10 @@ class SideVerdict(NamedTuple):
         if self.losses and self.gains:
             return "trade"
         if self.losses:
-            return "undecided" if "better" in self.unknown_words else "worse"
+            return "undecided" if "better" in self.words_open_by_lag else "worse"
         if self.gains:
-            return "undecided" if self.contrary or self.look_worse or "worse" in self.unknown_words else "better"
+            may_have_loss = self.contrary or self.look_worse or "worse" in self.words_open_by_lag
+            return "undecided" if may_have_loss else "better"
         if self.confirmed("changed"):
             return "different"
         if self.possible or self.undecided or self.not_compared:
@@ -161,7 +162,7 @@ def verdict_in(
     undecided_rows = [titled for titled in voting_rows if titled.row.word in UNDECIDED and not titled.row.looks]
     undecided = [OpenQuestion(OF_USERS)] if any(lacks_seeds(part, letter) for part in parts) else []
     undecided += [OpenQuestion(title, row.name) for row, title in undecided_rows]
-    unknown = [change for part in parts for change in part.due_to_lag if change.of == letter]
+    due_to_lag = [change for part in parts for change in part.due_to_lag if change.of == letter]
     not_tested = tuple(clauses_on_spared_steps(parts, letter))
     return SideVerdict(
         of=letter,
@@ -176,7 +177,7 @@ def verdict_in(
         not_tested=not_tested,
         unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
         look_worse=titles_that_look_worse(parts, letter, undecided_rows),
-        unknown_words=frozenset(change.word for change in unknown if change.is_large),
+        words_open_by_lag=frozenset(change.word for change in due_to_lag if change.is_large),
     )
 
 

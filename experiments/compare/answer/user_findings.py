@@ -129,7 +129,7 @@ def _without_downtime_against_throughput(moves: list[_Move], part: Comparison, l
     word = _direction_of_throughput(part, letter)
     if not any(move.measure is THROUGHPUT and move.change.word == word and move.is_confirmed for move in moves):
         return moves
-    if word == "better" and _has_longer_outage(pair.b, than=pair.a):
+    if word == "better" and _outage_ms(pair.b) > max(LONGER * _outage_ms(pair.a), LEAST_OUTAGE_MS):
         return moves
     return [move for move in moves if move.measure not in (DOWNTIME, SERVED) or move.change.word == word]
 
@@ -140,10 +140,6 @@ def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
         if row.of == letter and row.name == THROUGHPUT.metric and row.a is not None and row.b is not None:
             return "worse" if row.b < row.a else "better"
     return None
-
-
-def _has_longer_outage(runs: Sequence[StoredRun], *, than: Sequence[StoredRun]) -> bool:
-    return _outage_ms(runs) > max(LONGER * _outage_ms(than), LEAST_OUTAGE_MS)
 
 
 def _outage_ms(runs: Sequence[StoredRun]) -> float:

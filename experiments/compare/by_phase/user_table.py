@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.by_phase.users import (
     LATENCIES,
     OF_CLOSED_LOOPS,
     OUTAGE,
+    WHOLE_RUN,
     GroupMetric,
     Phase,
     group_metric_of,
@@ -30,12 +31,12 @@ class PhaseSection(NamedTuple):
     """One metric in one phase, for all users."""
 
     metric: str  # without labels
-    phase: Phase | None  # None: the whole run
+    phase: Phase | None  # or WHOLE_RUN
     rows: tuple[PhaseRow, ...]
 
     @property
     def in_fault(self) -> bool:
-        return self.phase not in (None, STEADY)
+        return self.phase not in (WHOLE_RUN, STEADY)
 
     @property
     def when(self) -> str:
@@ -59,14 +60,14 @@ def user_table(part: Comparison) -> Iterator[PhaseSection]:
     """For one of `Comparison.parts`: each phase's main metric, and the others if they show a further change."""
     pairs = part.matched.values()
     runs = [run for pair in pairs for run in pair.a] + [run for pair in pairs for run in pair.b]
-    is_closed = any(map(is_closed_loop, runs))
+    has_closed_loop = any(map(is_closed_loop, runs))
     spreads = _spreads_by_section(part.matched, runs)
     changes = {(row.name, row.of): row for row in (*part.shown, *part.groups)}
     letters = [side.letter for side in part.sides]
     phases = judged_phases(phase for _, phase in spreads)
 
     for phase in phases:
-        metrics = _metrics_of_phase(phase, is_closed=is_closed)
+        metrics = _metrics_of_phase(phase, has_closed_loop=has_closed_loop)
         shown_marks: set[tuple[int, str]] = set()
         for metric in metrics:
             if (metric, phase) not in spreads:
@@ -74,20 +75,21 @@ def user_table(part: Comparison) -> Iterator[PhaseSection]:
             section = PhaseSection(metric, phase, user_rows(metric, spreads[metric, phase], letters, changes))
             has_new_mark = not section.marks <= shown_marks
             shows_further_change = has_new_mark and (not section.in_fault or _exceeds_steady(section, changes))
-            if metric == metrics[0] or shows_further_change or _is_unanswered(section):
+            is_main = metric == metrics[0]
+            if is_main or shows_further_change or _is_unanswered(section):
                 shown_marks |= section.marks
                 repeats_whole_run = len(phases) == 1 and len(section.rows) == 1
                 if not repeats_whole_run:
                     yield section
 
 
-def _metrics_of_phase(phase: Phase | None, *, is_closed: bool) -> tuple[str, ...]:
+def _metrics_of_phase(phase: Phase | None, *, has_closed_loop: bool) -> tuple[str, ...]:
     """The metrics of a phase, the main one first."""
-    if phase in (None, STEADY):
-        if is_closed:
+    if phase in (WHOLE_RUN, STEADY):
+        if has_closed_loop:
             return "latency_p50_ms", "throughput_ops_s", "uptime", "latency_p99_ms"
         return "latency_p50_ms", "availability", "latency_p99_ms"
-    if is_closed:
+    if has_closed_loop:
         return "uptime", "throughput_ops_s", OUTAGE
     return "availability", "latency_p50_ms", "latency_p99_ms"
 

@@ -66,14 +66,14 @@ def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
     named_metrics = judged_metrics(runs_in(rows))
     named_columns = [metric_column(name, rows) for name in named_metrics]
     columns = list(named_columns)
-    columns += [column for column in _service_columns(rows) if column.name not in named_metrics]
+    columns += [column for column in _columns_of_users(rows) if column.name not in named_metrics]
     # A metric and a loss may count the same anomaly under different names, so their numbers are compared.
     shown_counts = [column.numbers for column in named_columns if anomaly_of_metric(column.name)]
     columns += [column for column in anomaly_columns(rows) if column.numbers not in shown_counts]
     return columns
 
 
-def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+def _columns_of_users(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """What the users got: availability, outages and latency, and further columns where they tell something.
 
     The argument `metric` only lends a column its unit, and the smallest change that matters.

@@ -41,7 +41,7 @@ def shown_columns(
         if column.name == ANSWERED:
             shown += _availabilities(column, rows, is_named=ANSWERED in named)
             if not has_scenarios(rows):
-                shown += _failed_in_all(rows)
+                shown += _failed_requests_column(rows)
         elif column.name in named:
             shown.append(column._replace(is_named=True))
         elif column.name == P99 and has_scenarios(rows):  # like the p50 beside it, it is of the run without a fault
@@ -50,8 +50,8 @@ def shown_columns(
             shown.append(column)
     if not has_scenarios(rows):
         if TWO_LEADERS not in named:
-            shown += _two_leaders(rows)
-        shown += _lacking(rows)
+            shown += _two_leaders_column(rows)
+        shown += _lacking_columns(rows)
     return sorted(map(_with_shown_title, shown), key=lambda column: not _counts_anomalies(column))
 
 
@@ -69,14 +69,14 @@ def _counts_anomalies(column: DesignColumn) -> bool:
     return column.metric == LOST or anomaly_of_metric(column.name) is not None
 
 
-def _failed_in_all(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+def _failed_requests_column(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The failed requests of whole runs, if there are any. A reader would otherwise add up those of the blocks."""
     values = tuple(failed_value(row.cases[0]) for row in rows)
     if any(seed.number for value in values for seed in value.seed_values):
         yield with_best(DesignColumn(FAILED, "failed", values, better="lower"), rows)
 
 
-def _lacking(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+def _lacking_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """What the final reads of only some servers lack. The blocks of scenarios have it in their cells."""
     runs = [run for row in rows for run in row.cases[0].runs]
     for item in dict.fromkeys(lacking.item for run in runs for lacking in run.impact.lacking):
@@ -84,7 +84,7 @@ def _lacking(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
         yield DesignColumn(f"lacking_{item}s", f"{item}s that some servers lack", values, better="lower", metric=LOST)
 
 
-def _two_leaders(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+def _two_leaders_column(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The time in which two servers believed that they led, if most seeds of some design with a schedule have any."""
     column = metric_column(TWO_LEADERS, rows)
     if any(column.numbers):

@@ -6,7 +6,6 @@ Terms
     word     what a test says of a change, such as `worse`; `looks` is what a large, unconfirmed change seems to be
     least    the smallest change that matters
     spread   a side's median over its seeds, with their range; a *bound* is a value whose true size may be larger
-    family   tests that are corrected together, so that many tests raise no more false alarms than one
 
 Metrics
     rows.py            the entry point: a row for each metric

@@ -79,10 +79,11 @@ def is_new_staleness(matched: Matched, a: Counts, b: Counts, *, shares: Counts) 
     """
     if any(a) == any(b):
         return False
-    a, b = _without_late_runs(a, matched.a, others=matched.b), _without_late_runs(b, matched.b, others=matched.a)
-    if is_beyond_chance(matched, a, b):
+    on_time_a = _without_late_runs(a, matched.a, others=matched.b)
+    on_time_b = _without_late_runs(b, matched.b, others=matched.a)
+    if is_beyond_chance(matched, on_time_a, on_time_b):
         return True
-    counts = a if any(a) else b
+    counts = on_time_a if any(on_time_a) else on_time_b
     matters = round(_total(counts)) >= LEAST_STALE_READS and _total(shares) / len(counts) >= LEAST_STALE_SHARE
     return matters and (matched.is_controlled or (is_in_most(counts) and differ_in_design(matched)))
 

@@ -28,7 +28,7 @@ def metric_rows(
     named: Container[str] = (),
     other_tests: int = 0,
     titles: Mapping[str, str] | None = None,
-    is_needed: Callable[[str], bool] = bool,
+    is_needed: Callable[[str], bool] = lambda _name: True,
 ) -> tuple[MetricRow, ...]:
     """A row for each metric that any side has; Holm's correction is over those that are shown.
 
@@ -47,10 +47,10 @@ def metric_rows(
         names = metric_names((*matched.a, *matched.b))
         needed = (name for name in names if name in shown_names or not _has_labels(name) or is_needed(name))
         metrics += _all_measured(needed, letter, matched, shown=shown_names, named=named)
-    rows = classified_rows([metric for metric in metrics if metric.row.shown], other_tests=other_tests)
-    rows = [_with_leaders(row, sides[row.of], titles) for row in rows]
-    rows += _hidden_rows(metrics, other_tests=other_tests)
-    rows = [with_unanswered(row, sides[row.of], titles) for row in rows]
+    shown_rows = classified_rows([metric for metric in metrics if metric.row.shown], other_tests=other_tests)
+    classified = [_with_leaders(row, sides[row.of], titles) for row in shown_rows]
+    classified += _hidden_rows(metrics, other_tests=other_tests)
+    rows = [with_unanswered(row, sides[row.of], titles) for row in classified]
     ordered_names = dict.fromkeys([*shown, *(row.name for row in rows)])
     display_order = {name: index for index, name in enumerate(ordered_names)}
     return tuple(sorted(rows, key=lambda row: (not row.shown, ORDER.index(row.word), display_order[row.name], row.of)))
@@ -82,7 +82,7 @@ def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
         names = [str(name) for name in parsed_names if name.labels and name.metric in _OF_USERS]
         family = list(_all_measured(names, letter, matched))
         for row in classified_rows(family, other_tests=0, stricter=HIDDEN_STRICTER * len(sides)):
-            if row.looks or row.word in CHANGES:
+            if row.likely_word in CHANGES:
                 yield with_unanswered(replace(row, votes=False), matched, {})
 
 

@@ -12,6 +12,7 @@ TINY = 1e-300  # stands for a divisor of zero in Lentz's method
 CLOSE = 1e-15  # the fraction has converged once a term changes it by less than this share
 MOST_TERMS = 10_000  # of the fraction
 MOST_STEPS = 100  # of Newton's method
+LEAST_STEP = 1e-14  # the method has converged once a step changes t by no more than this share
 
 
 def two_sided_p(t: float, df: float) -> float:
@@ -49,11 +50,11 @@ def quantile(probability: float, df: float) -> float:
             low = t
         else:
             high = t
-        step = t + (log(p) - log(tail)) * p / (2 * density(t, df)) if p > 0 else low
-        step = step if low < step < high else (low + high) / 2
-        if abs(step - t) <= 1e-14 * t:
+        by_newton = t + (log(p) - log(tail)) * p / (2 * density(t, df)) if p > 0 else low
+        next_t = by_newton if low < by_newton < high else (low + high) / 2
+        if abs(next_t - t) <= LEAST_STEP * t:
             break
-        t = step
+        t = next_t
     return t
 
 

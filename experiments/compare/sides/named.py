@@ -176,7 +176,11 @@ def lost_among(store: Path, names: Sequence[str | Runs], sides: Sequence[Runs]) 
 
 
 def sides_named(store: Path, names: Sequence[str | Runs], *, group_by: str | None, baseline: str | None) -> list[Runs]:
-    """The sides to compare, with the baseline first. A tag stands for its newest runs on each side."""
+    """The sides to compare, with the baseline first. A tag stands for its newest runs on each side.
+
+    With `group_by`, the runs of all names are split by that setting. Otherwise several names are one side each, and a
+    sole name is split by design. An experiment with one design is by default held against its previous group.
+    """
     sides = [_side_named(store, name) for name in names]
     is_split = group_by is not None
     if group_by is not None:

@@ -73,7 +73,11 @@ def settings_of(plan: Plan) -> dict[str, str]:
 
 
 def owner_of(path: str) -> str | None:
-    """The setting that gives another its meaning: a Raft's `pre_vote` says nothing about a system that has none."""
+    """The setting that gives another its meaning: a Raft's `pre_vote` says nothing about a system that has none.
+
+    It is `system` for `system.raft.pre_vote`, and `workload.kv` for `workload.kv.rate`. A file of code is its own
+    owner, and a setting that every design has, such as `duration`, has None.
+    """
     parts = path.split(".")
     if is_under_chaos(path):
         return FAULTS

@@ -134,12 +134,11 @@ def name_designs(
             draft.label = f"{draft.label} {text}".strip()
 
     titles = (title or first_setup(side).experiment for side, title in zip(sides, _final_titles(drafts), strict=True))
-    labels = [draft.label for draft in drafts]
-    if any(labels == setting.words for setting in settings):
-        labels = [""] * len(labels)  # they only repeat a setting, as `fsync=1ms` and `fsync=5ms` of `--group-by` do
+    final_labels = [draft.label for draft in drafts]
+    only_repeat_a_setting = any(final_labels == setting.words for setting in settings)  # as with `--group-by fsync`
     return Names(
         titles=tuple(titles),
-        labels=tuple(labels),
+        labels=("",) * len(drafts) if only_repeat_a_setting else tuple(final_labels),
         settings=tuple(settings),
         words=tuple(tuple(draft.words) for draft in drafts),
         usual=tuple(usual),

@@ -98,9 +98,8 @@ class Cells:
 
     def counts_only_answers(self, cell: Cell, pair: Matched) -> bool:
         """Whether a cell is a mean latency, or a percentile that the unanswered requests of some run would hide."""
-        return cell.measure is MEAN or (
-            cell.measure in LATENCY_PERCENTILES and inf in self.values(cell, (*pair.a, *pair.b))
-        )
+        is_percentile = cell.measure in LATENCY_PERCENTILES
+        return cell.measure is MEAN or (is_percentile and inf in self.values(cell, (*pair.a, *pair.b)))
 
     def answered_latencies_ms(
         self, cell: Cell, runs: Sequence[StoredRun], *, up_to_ms: float = inf

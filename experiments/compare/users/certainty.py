@@ -38,6 +38,7 @@ from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.define.plan.programs import is_real_time
 
 ALPHA = 0.003  # the chance of a false alarm in each family; five seeds can reach 0.002
+LEAST_SEEDS_WITH_VALUE = FEWEST + 1  # for a change that is not sure, if some seeds have no value
 
 
 class TestedChange(NamedTuple):
@@ -103,7 +104,7 @@ class CellTests:
         chance = min(1.0, two_modes_p(*sample.levels.counts) + min(chance_of_gap, corrected_p))
         if chance <= self._alpha:
             return TestedChange(sample, Certainty.SURE, chance)
-        if min(sample.levels.counts) < min(self._seeds, FEWEST + 1):  # too many seeds have no value
+        if min(sample.levels.counts) < min(self._seeds, LEAST_SEEDS_WITH_VALUE):
             return None
 
         lacks_only_seeds = corrected_p <= self._alpha or (gap >= LARGE and chance_of_gap <= self._alpha)
@@ -124,9 +125,8 @@ class CellTests:
         size = abs(sample.change)
         is_stable = self._is_stable(sample)
         # Where even equal sides differ, only a huge change is more than possible.
-        is_huge = (
-            not self._is_controlled and sample.covers_all_time and size >= HUGE and not self._is_rough_mean(sample)
-        )
+        is_huge_overall = sample.covers_all_time and size >= HUGE
+        is_huge = is_huge_overall and not self._is_controlled and not self._is_rough_mean(sample)
         # Windows are so many that a test without a correction would always find something in one.
         needs_no_correction = is_stable and sample.covers_all_time
 

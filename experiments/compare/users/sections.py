@@ -3,7 +3,7 @@
 A *crowd* is one or more groups of users; `crowds.py` decides which share a row.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from itertools import product
 
@@ -40,10 +40,10 @@ def sections_of(cells: Cells, changes: Changes, matched: Mapping[str, Matched]) 
     changed: set[tuple[Measure, Period]] = set()
     for side_changes in changes.values():
         changed.update((cell.measure, cell.period) for cell in side_changes)
-    calm = next((period for period in cells.periods if "before" in period.stages), cells.whole_run)
+    before_faults = next((period for period in cells.periods if "before" in period.stages), cells.whole_run)
     plans = [run.plan for run in cells.runs]
     for period, measure in product(cells.periods, MEASURES):
-        is_main = (measure is MEDIAN and period is calm) or (measure is SERVED and "during" in period.stages)
+        is_main = (measure is MEDIAN and period is before_faults) or (measure is SERVED and "during" in period.stages)
         if not is_main and (measure, period) not in changed:
             continue
         if rows := _rows(cells, measure, period, changes=changes, matched=matched):
@@ -85,8 +85,7 @@ def _rows(
             minorities = []
             for letter, change in zip(columns, row.changes, strict=True):
                 minorities.append(_minority(cells, cell, matched[letter]) if change else None)
-            quoted = tuple(_quoted_spread(cells, cell, runs) for runs in columns.values())
-            row = row._replace(quoted=quoted, minorities=tuple(minorities))
+            row = row._replace(quoted=_quoted_spreads(cells, cell, columns.values()), minorities=tuple(minorities))
         rows.append(row._replace(title=crowd_title(crowd, groups), share=_share(crowd, cells)))
     return tuple(rows)
 
@@ -102,8 +101,8 @@ def _surest_change(cell: Cell, changes: Mapping[Cell, CellChange]) -> CellChange
     return max(found, key=lambda change: (change.certainty, abs(change.levels)), default=None)
 
 
-def _quoted_spread(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> OverSeeds | None:
-    return cells.with_lag_bound(over_seeds(_quoted_values(cells, cell, runs)), cell, runs)
+def _quoted_spreads(cells: Cells, cell: Cell, sides: Iterable[Sequence[StoredRun]]) -> tuple[OverSeeds | None, ...]:
+    return tuple(cells.with_lag_bound(over_seeds(_quoted_values(cells, cell, runs)), cell, runs) for runs in sides)
 
 
 def _quoted_values(cells: Cells, cell: Cell, runs: Sequence[StoredRun]) -> list[float | None]:

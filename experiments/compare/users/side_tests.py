@@ -36,6 +36,18 @@ def changes_of_side(
     """A side's changes, each of a single group, and what stays open. For `pairs` and `is_table` see `CellTests`."""
     samples = samples_of(cells, matched)
     tests = CellTests(samples, cells, matched, pairs=pairs, is_table=is_table)
+    of_means = _changes_of_means(tests, samples, cells)
+    candidates = dict(of_means)
+    for cell, change in _changes_in_few_seeds(samples):
+        if cell not in candidates or _weight(candidates[cell]) < _weight(change):
+            candidates[cell] = change
+    # Only a change of the mean can contradict another, so that a gain in a few seeds does not hide a loss in all.
+    changes = {cell: change for cell, change in candidates.items() if not _is_contradicted(cell, change, of_means)}
+    return changes, undecided_measures(samples, changes, cells, matched)
+
+
+def _changes_of_means(tests: CellTests, samples: Mapping[Cell, Sample], cells: Cells) -> dict[Cell, CellChange]:
+    """For each cell of a single group, the surest change that a test of the mean over the seeds found."""
     # A family has one measure, and either the joined periods (True) or the single windows.
     families: dict[tuple[Measure, bool], list[Sample]] = {key: [] for key in product(MEASURES, (True, False))}
     for cell, sample in samples.items():
@@ -48,12 +60,7 @@ def changes_of_side(
             for cell, change in _changes_of_groups(tested, samples, cells):
                 if cell not in changes or changes[cell].certainty < change.certainty:
                     changes[cell] = change
-    of_means = dict(changes)  # a gain in a few seeds must not contradict a loss in all
-    for cell, change in _changes_in_few_seeds(samples):
-        if cell not in changes or _weight(changes[cell]) < _weight(change):
-            changes[cell] = change
-    changes = {cell: change for cell, change in changes.items() if not _is_contradicted(cell, change, of_means)}
-    return changes, undecided_measures(samples, changes, cells, matched)
+    return changes
 
 
 def _weight(change: CellChange) -> tuple[bool, Certainty]:

@@ -37,11 +37,11 @@ def with_users_tested(
         if not with_requests:
             return None
         runs += with_requests
-    tables = {run.origin.run: tables[run.origin.run] for run in runs}
+    as_read = {run.origin.run: tables[run.origin.run] for run in runs}
+    measured_tables = with_shared_limits(sides.values(), as_read)
     # The best tables are those that the runs could have had without the machine's lag; None if none had any.
     corrected = tables_without_lag(runs)
-    best_tables = with_shared_limits(sides.values(), tables | corrected) if corrected else None
-    tables = with_shared_limits(sides.values(), tables)
+    best_tables = with_shared_limits(sides.values(), as_read | corrected) if corrected else None
 
     sections: list[Section] = []
     rows: list[MetricRow] = []
@@ -49,7 +49,7 @@ def with_users_tested(
     due_to_lag: list[UnknownChange] = []
     for batch in _batches(matched):
         without_lag = _cells_of(batch, best_tables) if best_tables else None
-        cells = _cells_of(batch, tables, without_lag)
+        cells = _cells_of(batch, measured_tables, without_lag)
         changes = {}
         for letter, pair in batch.items():
             tested = pair.for_performance()
