@@ -1,7 +1,4 @@
-"""A finding: a change of one side against the baseline, in one form for checks, metrics and what users saw.
-
-Sides are named by their letters, and the baseline is `a`.
-"""
+"""A finding: a change of one side against the baseline, in one form for checks, metrics and what users saw."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, NamedTuple
