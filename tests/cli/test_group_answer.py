@@ -135,5 +135,5 @@ def test_shares_that_hardly_differ_stand_close_together_on_a_page(tmp_path):
 def test_results_that_all_variants_share_break_only_between_each_other():
     titles = ("availability", "latency p50", "time without a leader")
     rows = [Row(title, title, (VariantCell("5 ms"),) * 4) for title in titles]
-    lines = [line.plain for line in grid("", list("abcd"), rows, 40)[1:]]
+    lines = [line.plain for line in grid("", list("abcd"), rows, 40)[-3:]]
     assert lines == ["in all: availability 5 ms;", "  latency p50 5 ms;", "  time without a leader 5 ms"]

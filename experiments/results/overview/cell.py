@@ -1,6 +1,5 @@
 """The cell and the row of every table of results: in `run`, `compare`, the pages and the dashboard."""
 
-from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -31,26 +30,16 @@ class VariantCell(NamedTuple):
 
 
 class Row(NamedTuple):
-    """A result with a cell for each variant. Without cells, it is a heading."""
+    """A result with a cell for each variant."""
 
     name: str  # of an expectation; of a metric, with its labels; or empty
     title: str
     cells: tuple[VariantCell, ...]
 
 
-def transposed(variants: Sequence[str], rows: Sequence[Row]) -> tuple[list[str], list[Row]]:
-    """The heads and the rows of the same table with a row for each variant."""
-    by_variant = [Row("", name, tuple(row.cells[index] for row in rows)) for index, name in enumerate(variants)]
-    return [row.title for row in rows], by_variant
-
-
 def cell_of(metric: str, values: OverSeeds | None) -> VariantCell:
     """The median and the range of a metric over the seeds."""
-    return spread_cell(values, partial(short_value, metric)) if values else VariantCell("")
-
-
-def spread_cell(values: OverSeeds | None, number: Callable[[float], str], mark: Mark = "") -> VariantCell:
-    """The median and the range of any values; a dash without any. `number` formats one value."""
     if values is None:
-        return VariantCell("-")
-    return VariantCell(values.median_text(number), values.short_spread_text(number), mark)
+        return VariantCell("")
+    number = partial(short_value, metric)
+    return VariantCell(values.median_text(number), values.short_spread_text(number))

@@ -2,7 +2,6 @@
 
 sides.py         the tables of periods or scenarios with a column for each side (usual_numbers.py: the rows below them)
 texts.py         the texts around them
-details.py       the tables that `--full` adds
 screen.py        all that is shown of three or more designs:
 blocks.py          their blocks
 whole_runs.py      the table of designs (order.py sorts it; criteria.py: by what)

@@ -1,12 +1,14 @@
 """The plain texts around the tables of harms, which the terminal, Markdown and the page lay out."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import Side
 from splitbrain.experiments.compare.sides.parameters import NO_SETTINGS, Difference
 from splitbrain.experiments.compare.sides.setups import CODE
+from splitbrain.experiments.compare.users.user_changes import Section
+from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.text.lists import listed
 
 MOST_SETTINGS = 2  # if more differ, only the first word of their paths is named: `cluster` for `cluster.fsync`
@@ -63,3 +65,17 @@ def _edited_files(comparison: Comparison) -> list[str]:
     if comparison.names is None:
         return []
     return [setting.title for setting in comparison.names.settings if setting.path.startswith(CODE)]
+
+
+def lines_of(section: Section) -> Iterator[tuple[str, list[VariantCell]]]:
+    """The title and the cells of each row in a section of the table of users."""
+    text = section.measure.text
+    for row in section.rows:
+        cells = []
+        for spread, change in zip(section.reported_spreads(row), row.changes, strict=True):
+            if spread:
+                mark = change.mark if change else ""
+                cells.append(VariantCell(spread.median_text(text), spread.short_spread_text(text), mark))
+            else:
+                cells.append(VariantCell("-"))
+        yield row.title, cells

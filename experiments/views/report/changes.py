@@ -108,6 +108,12 @@ def _headed(comparison: Comparison, content: Callable[[Comparison, str], Child])
     return [[h("h3", title, style="margin-top:24px"), body] for title, body in contents if body]
 
 
+def _values(row: MetricRow) -> list[Child]:
+    """Each side's median, above its range."""
+    spreads = row.spread_a, row.spread_b
+    return [(wording.median_text(side, row.unit), remark(wording.range_text(side, row.unit))) for side in spreads]
+
+
 def _changes(comparison: Comparison) -> Markup:
     """The section with each side's metrics against those of the baseline."""
     parts: list[Child] = [h("p", MEDIANS, cls="lead")]
@@ -138,9 +144,8 @@ def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str, plans:
     cells: list[list[Child]] = []
     for row in rows:
         name = with_margin(title_of(row.name), row.name, plans), remark(wording.remark(row))
-        values = [(cell.value, remark(cell.range)) for cell in wording.cells(row)]
         change = wording.change(row), wording.interval(row), _forest(row, edge)
-        cells.append([name, _word(wording.assessment(row)), *values, *change])
+        cells.append([name, _word(wording.assessment(row)), *_values(row), *change])
     head = ["metric", "", comparison.title("a"), comparison.title(of), "change", "95% interval", ""]
     return table(head, cells, figures=2, stack=True)
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
-from splitbrain.experiments.results.overview.cell import Row, VariantCell, transposed
+from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, worst_result
 from splitbrain.experiments.results.overview.results import Overview, overview
 from splitbrain.experiments.results.store import StoredRun
@@ -72,11 +72,12 @@ def figures(results: Overview, users: Child) -> Markup:
 
 
 def _table(results: Overview, rows: Sequence[Row]) -> Markup:
-    heads = list(results.variants)
-    if len(heads) > max(MOST_COLUMNS, len(rows)):
-        heads, rows = transposed(heads, rows)
-    body: list[list[Child]] = [[row.title, *map(_cell, row.cells)] for row in rows]
-    return table([results.statistic or "overall", *heads], body)
+    titles, cells = [row.title for row in rows], [[_cell(cell) for cell in row.cells] for row in rows]
+    names = list(results.variants)
+    if len(names) > max(MOST_COLUMNS, len(rows)):
+        titles, names, cells = names, titles, [list(column) for column in zip(*cells, strict=True)]
+    body: list[list[Child]] = [[title, *row] for title, row in zip(titles, cells, strict=True)]
+    return table([results.statistic or "overall", *names], body)
 
 
 def _cell(cell: VariantCell) -> Markup:

@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.cell import VariantCell
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.designs.details import user_rows
+from splitbrain.experiments.views.designs.texts import lines_of
 from splitbrain.experiments.views.report.elements import folded, note, scrollable
 from splitbrain.experiments.views.report.markup import Markup, h
 
@@ -70,8 +70,8 @@ def _legend(part: Comparison, sections: Sequence[Section]) -> Iterator[str]:
 
 def _rows(section: Section) -> Iterator[Markup]:
     yield h("tr", h("th", section.title, scope="rowgroup", colspan=1 + len(section.rows[0].spreads)))
-    for row in user_rows(section):
-        yield h("tr", h("th", row.title, scope="row", cls="inner"), map(_cell, row.cells))
+    for title, cells in lines_of(section):
+        yield h("tr", h("th", title, scope="row", cls="inner"), [_cell(cell) for cell in cells])
 
 
 def _cell(cell: VariantCell) -> Markup:

@@ -3,7 +3,7 @@
 layout.py        wraps, measures and aligns the cells of every table, also those of blocks and of periods. Start here
 markdown.py      writes every table for a pull request
 text_table.py    a plain table of texts and numbers, as most commands print
-grid.py          the table of medians and ranges by variant
+grid.py          the table of metrics by variant
 
 The tables of periods and of scenarios are *in words*: rows of statements, with a column for each design.
 table.py         their rows and cells

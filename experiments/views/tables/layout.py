@@ -24,8 +24,7 @@ from splitbrain.experiments.text.printable import printable
 GAP, SMALL_GAP = 2, 1  # spaces between columns: normally, and if a table would not fit otherwise
 MOST_HEAD_LINES = 3
 LONGEST_UNFOLDED = 6  # a head as short as `eu, us` is never folded
-# A word with the spaces before it. A number stays with its unit, and with the `>` of a lower bound.
-_WORD = re.compile(r" *(?:> (?=\d))?[^ ]+(?:(?<=\d) (?:m?s|pt)\b[^ ]*)?")
+_WORD = re.compile(r" *[^ ]+(?:(?<=\d) m?s\b[^ ]*)?")  # with the spaces before it; a number stays with its unit
 
 _Item = TypeVar("_Item")
 Cell: TypeAlias = Sequence[Text]

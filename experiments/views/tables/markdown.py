@@ -16,10 +16,10 @@ class Markdown(str):
     """A text that is in Markdown already, and so is not escaped again."""
 
 
-def markdown_table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
-    """The lines of a table. A short row ends in empty cells."""
+def markdown_table(heads: Sequence[str], rows: Iterable[Sequence[str]], *, rule: str = "") -> Iterator[str]:
+    """The lines of a table. A short row ends in empty cells. `rule` is the line below the heads, if it aligns any."""
     yield _row(heads)
-    yield _row(["---"] * len(heads))
+    yield rule or _row(["---"] * len(heads))
     for cells in rows:
         yield _row([*cells, *[""] * (len(heads) - len(cells))])
 

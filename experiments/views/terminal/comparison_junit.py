@@ -90,7 +90,7 @@ def _add_judged(suite: ElementTree.Element, row: JudgedRow, titles: tuple[str, s
 
 def _add_metric(suite: ElementTree.Element, row: MetricRow, titles: tuple[str, str]) -> None:
     case = ElementTree.SubElement(suite, "testcase", classname="compare.metric", name=_xml_text(row.name))
-    values = ", ".join(f"{cell.text} on {title}" for cell, title in zip(words.cells(row), titles, strict=True))
+    values = ", ".join(f"{value} on {title}" for value, title in zip(words.values(row), titles, strict=True))
     message = ", ".join(text for text in (values, words.change(row), words.interval(row), words.remark(row)) if text)
     if row.votes:
         _set_result(case, words.assessment(row), message, fails=row.looks == "worse")

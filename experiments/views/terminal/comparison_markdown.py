@@ -6,14 +6,15 @@ from textwrap import indent
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
-from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 from splitbrain.experiments.compare.designs.table import has_design_table
+from splitbrain.experiments.compare.sides.pairing import BASELINE
+from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
-from splitbrain.experiments.views.designs.details import DetailTable, differences_table, metrics_table, users_table
 from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.designs.sides import shown_tables
-from splitbrain.experiments.views.designs.texts import facts
+from splitbrain.experiments.views.designs.texts import facts, lines_of
 from splitbrain.experiments.views.tables.markdown import MEANING as MEANING
 from splitbrain.experiments.views.tables.markdown import (
     Markdown,
@@ -23,6 +24,7 @@ from splitbrain.experiments.views.tables.markdown import (
     markdown_table,
     paragraphs,
 )
+from splitbrain.experiments.views.terminal.comparison_details import difference_rows
 
 DIFFERENCES_SHOWN = 10
 BOLD = ("worse", "better", "changed")
@@ -59,32 +61,50 @@ def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = F
 def _details(comparison: Comparison, *, by_name: bool) -> Iterator[str]:
     """What `--full` adds: the users, each side against the baseline, and what differs."""
     for part in comparison.parts:
-        yield from _table(users_table(part))
+        if part.users:
+            yield from _users(part)
     for part, letter in comparison.tables:
         yield from _metrics(part, letter, by_name=by_name)
         if footnote := words.footnote(part, letter):
             yield from ("", footnote)
-    yield from _table(differences_table(comparison, DIFFERENCES_SHOWN))
+    if comparison.differs:
+        yield from _differences(comparison)
 
 
-def _metrics(part: Comparison, letter: str, *, by_name: bool) -> Iterator[str]:
-    """The table of a side's metrics against the baseline, under its heading."""
-    yield from ("", bold(words.against(part, letter)))
-    yield from _table(metrics_table(part, letter, by_name=by_name))
-
-
-def _table(table: DetailTable) -> Iterator[str]:
-    """The rows below a heading are indented."""
-    rows, indentation = [], ""
-    for row in table.rows:
-        if row.cells:
-            rows.append([Markdown(indentation + escaped(row.title)), *map(_cell, row.cells)])
-        else:
-            rows.append([bold(row.title) if row.title in BOLD else row.title])
-            indentation = "&emsp;"
-    if rows:
-        yield from ("", *markdown_table([table.corner, *table.heads], rows), *paragraphs(table.notes))
+def _users(part: Comparison) -> Iterator[str]:
+    """The table of users, window by window."""
+    rows = []
+    for section in part.users:
+        rows.append([section.title])
+        for title, cells in lines_of(section):
+            rows.append([Markdown(f"&emsp;{escaped(title)}"), *map(_cell, cells)])
+    yield from ("", *markdown_table([part.point_title, *(side.title for side in part.sides)], rows))
 
 
 def _cell(cell: VariantCell) -> str:
     return Markdown(f"{escaped(cell.text)} {bold(cell.mark)}") if cell.mark else cell.text
+
+
+def _differences(comparison: Comparison) -> Iterator[str]:
+    heads, *rows = difference_rows(comparison, DIFFERENCES_SHOWN)
+    yield from ("", *markdown_table(heads, rows))
+    if more := len(comparison.differs) - len(rows):
+        yield from ("", f"and {more} more")
+
+
+def _metrics(part: Comparison, letter: str, *, by_name: bool) -> Iterator[str]:
+    """The table of a side's metrics against the baseline, under its heading."""
+    rows = []
+    for row in part.shown:
+        if row.of == letter:
+            name = row.name if by_name else title_of(row.name)
+            rows.append([name, *words.values(row), words.change(row), words.interval(row), _assessment(row)])
+    heads = ["", part.title(BASELINE), part.title(letter), *words.CHANGE_HEADS, ""]
+    yield from ("", bold(words.against(part, letter)), "")
+    yield from markdown_table(heads, rows, rule="|---|--:|--:|--:|:-:|---|")
+
+
+def _assessment(row: MetricRow) -> Markdown:
+    word = words.assessment(row)
+    texts = [bold(word) if word in BOLD else word, words.remark(row)]
+    return Markdown("; ".join(escaped(text) for text in texts if text))

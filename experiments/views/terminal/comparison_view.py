@@ -17,11 +17,11 @@ from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
-from splitbrain.experiments.views.tables.grid import STYLES as STYLES
 from splitbrain.experiments.views.tables.layout import text_lines
 from splitbrain.experiments.views.tables.lines import MOST_NAMES, table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.comparison_details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
+from splitbrain.experiments.views.terminal.comparison_details import STYLES as STYLES
 from splitbrain.experiments.views.terminal.comparison_details import print_details, print_metrics
 from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.harms_view import whole_width

@@ -43,16 +43,14 @@ def print_phases(out: Console, variants: Mapping[str, Sequence[Summary]], plans:
         for variant, region in product(variants, regions):
             place = (("region", region),) if region else ()
             names = (str(MetricName(metric, (*place, *labels, phase))) for metric, labels in columns)
-            cells = tuple(metric_cell(name, variants[variant]) for name in names)
+            cells = [metric_cell(name, variants[variant]) for name in names]
             if any(cell.value for cell in cells):
-                of_phase.append(Row("", f"{variant if len(variants) > 1 else ''} {region}".strip(), cells))
-        title = "steady state" if phase == STEADY else " ".join(phase)
-        if len(variants) * len(regions) == 1:
-            rows += [row._replace(title=title) for row in of_phase]
-        elif of_phase:
-            rows += [Row("", title, cells=()), *of_phase]
+                of_phase.append(("  " + f"{variant if len(variants) > 1 else ''} {region}".strip(), cells))
+        if of_phase:
+            title = "steady state" if phase == STEADY else " ".join(phase)
+            rows += [(title, of_phase[0][1])] if len(variants) * len(regions) == 1 else [(title, []), *of_phase]
     heads = [with_margin(title_of(str(name)), name.metric, plans) for name in columns]
-    print_lines(out, by_column("phase", heads, rows, out.width))
+    print_lines(out, by_column("phase", heads, [Row("", title, tuple(cells)) for title, cells in rows], out.width))
     if left_out := len(faults) - len(kept):
         out.print(f"and {counted(left_out, 'more fault')}; see show --labels")
     out.print()

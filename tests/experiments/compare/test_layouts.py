@@ -100,7 +100,7 @@ def test_the_first_screen_has_the_first_two_notes_and_counts_the_others(full, sh
     assert ("--full adds 1 more note" in lines) is not full
 
 
-@pytest.mark.parametrize(("count", "more"), [(10, []), (13, ["and 3 more: --json"])])
+@pytest.mark.parametrize(("count", "more"), [(10, []), (13, ["and 3 more"])])
 def test_markdown_lists_the_first_ten_differences(count, more):
     lines = markdown(differing({f"path{number}": (3, 5) for number in range(count)}), full=True).splitlines()
     assert [line for line in lines if line.startswith("| path")] == [
@@ -112,8 +112,7 @@ def test_markdown_lists_the_first_ten_differences(count, more):
 def test_markdown_has_all_notes_and_the_metrics_only_on_request():
     comparison = replace(plain(), notes=("one", "two", "three"), warnings=("slow",))
     assert {"Note: three", "> **Warning:** slow"} <= set(markdown(comparison).splitlines())
-    assert "| metric |" not in markdown(comparison)
-    assert "| metric |" in markdown(comparison, requested=True)
+    assert ("|--:|" in markdown(comparison), "|--:|" in markdown(comparison, requested=True)) == (False, True)
 
 
 def test_junit_counts_the_cases_of_each_side_and_a_lost_run_in_all():

@@ -28,19 +28,15 @@ def test_values_are_medians_and_no_change_contradicts_them(pairs):
     assert row.b < row.a or not falls
 
 
-def texts_of(row):
-    return tuple(cell.text for cell in words.cells(row))
-
-
 def test_a_change_that_the_medians_hide_is_still_worse_and_says_so():
     (row,) = compared("writes_lost", [0] * 5, [0, 0, 0, 4, 9]).shown
-    assert (row.word, words.change(row), texts_of(row)) == ("worse", "", ("0", "0 (0 to 9)"))
+    assert (row.word, words.change(row), words.values(row)) == ("worse", "", ("0", "0 (0 to 9)"))
     assert "medians don't show" in words.remark(row)
 
 
 def test_seeds_without_a_value_are_counted_and_the_others_all_shown():
     (row,) = compared(P50, [1, 2, 3, 4, 5], [None, None, 7, 8, 9]).shown
-    assert texts_of(row) == ("3 ms (1 to 5)", "8 ms (7 to 9, 3 of 5 runs)")
+    assert words.values(row) == ("3 ms (1 to 5)", "8 ms (7 to 9, 3 of 5 runs)")
 
 
 @pytest.mark.parametrize(
@@ -61,7 +57,7 @@ def test_a_bound_gives_a_direction_only_if_it_is_above_an_exact_value(a, b, word
     ]
     (row,) = compare_sides(sides).shown
     assert (row.word, words.change(row), words.interval(row)) == (word, "", "")
-    assert [text.startswith("> ") for text in texts_of(row)] == [bool(a[1]), bool(b[1])]
+    assert [text.startswith("> ") for text in words.values(row)] == [bool(a[1]), bool(b[1])]
 
 
 def test_seeds_that_fall_into_groups_by_their_first_leader_are_named_instead_of_a_count():

@@ -41,7 +41,7 @@ def test_a_reason_gets_a_row_unless_the_table_has_both_of_its_figures(finding, s
 def test_a_range_is_shown_even_if_only_one_side_has_one():
     out = Console(file=io.StringIO(), width=120)
     print_metrics(out, compared("latency_p50_ms", [5, 5, 5], [7, 9, 6]))
-    assert "7 ms (6 to 9)" in out.file.getvalue()
+    assert "6..9" in out.file.getvalue()
 
 
 @pytest.mark.parametrize(
