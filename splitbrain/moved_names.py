@@ -301,7 +301,6 @@ MOVED = {
     "experiments.report.places": "experiments.views.report.coordinates",
     "experiments.report.saturation": "experiments.views.report.services",
     "experiments.report.source": "experiments.results.store.source",
-    "experiments.report.strips": "compat.report_strips",
     "experiments.report.wrong_reads": "experiments.results.anomalies.wrong_reads",
     "experiments.request": "experiments.run.request",
     "experiments.runner": "experiments.run.runner",
@@ -482,6 +481,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.views.report.series": ("compat.report_series",),
     "experiments.views.report.services": ("experiments.views.overview.services", "compat.report_services"),
     "experiments.views.report.side_sections": ("compat.report",),
+    "experiments.views.report.strips": ("experiments.views.report.axes", "compat.report"),
     "experiments.views.report.surfaces": ("experiments.views.overview.surfaces",),
     "experiments.views.report.verdicts": ("compat.report",),
     "experiments.views.report.words": (

@@ -14,6 +14,7 @@ from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.views.axes import Axis, is_wide
 from splitbrain.experiments.views.exporters.grafana.panels import BUCKET_SERIES
 from splitbrain.experiments.views.exporters.grafana.promql import WINDOW
 from splitbrain.experiments.views.overview.claim_words import measured_text
@@ -39,6 +40,17 @@ STORY = (("at", None), ("what happened", None))
 CHECKS = ("check", "passed", "passed", "did not pass")
 EXPECTATIONS = ("expectation", "passed", "passed", "did not pass")
 value_of = measured_text
+
+
+class Scale:
+    """Maps values to positions on an axis, in per cent."""
+
+    def __init__(self, low: float, high: float) -> None:
+        self.low, self.high = low, high
+        self.logarithmic = is_wide(low, high)
+
+    def __call__(self, value: float) -> str:
+        return Axis(self.low, self.high, is_logarithmic=self.logarithmic).percent(value)
 
 
 def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mapping[str, str]) -> Page:

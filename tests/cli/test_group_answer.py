@@ -1,7 +1,6 @@
 """What `run` and `show` print of several runs, in a terminal of 80 columns."""
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -9,13 +8,11 @@ from support.command import TWO, splitbrain, write
 from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare.designs import of_group
-from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.results import expectation_results
 from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.index import SUMMARY
-from splitbrain.experiments.views.report.side_sections import distribution
 from splitbrain.experiments.views.tables.grid import grid
 
 FIGURES = dict.fromkeys(("availability", "downtime_ms"), 0.5)
@@ -123,13 +120,6 @@ def test_faults_last_exactly_as_long_as_the_earliest_step_says(tmp_path):
     file += f"scenarios: {{healthy: [], paused: {steps}}}\n"
     said = splitbrain("run", write(tmp_path, file), store=tmp_path / "runs")
     assert "; faults last 1.25 s" in said.out
-
-
-def test_shares_that_hardly_differ_stand_close_together_on_a_page(tmp_path):
-    shares = (0.999, 0.9999)
-    runs = [open_run(make_run(tmp_path, n, metrics={"availability": share})) for n, share in enumerate(shares)]
-    first, second = map(float, re.findall(r'cx="([\d.]+)%"', distribution([Runs("a", runs)], "availability")))
-    assert 0 < second - first < 5
 
 
 def test_results_that_all_variants_share_break_only_between_each_other():

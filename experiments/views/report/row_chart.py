@@ -4,12 +4,10 @@ Unlike the axis of `sweep_chart`, the rows have room for long names, and no line
 """
 
 from collections.abc import Sequence
-from functools import partial
 from math import ceil
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.views.axes import Axis
 from splitbrain.experiments.views.report.markup import Child, Markup, h
@@ -23,24 +21,14 @@ class ChartRow(NamedTuple):
 
     name: str
     dots: Sequence[Dot]
-    value: float | None  # marked by a bar
+    value: float | None  # as in the table of designs
     text: str  # of that value
 
 
-def median_row(metric: str, name: str, dots: Sequence[Dot]) -> ChartRow:
-    """The row whose value is the median of its dots. Its text has their range too."""
-    values = over_seeds((dot.value for dot in dots), (dot.is_bound for dot in dots))
-    if values is None:
-        return ChartRow(name, dots, None, "no value")
-    return ChartRow(name, dots, values.median, values.text(partial(precise_value, metric)))
-
-
-def row_chart(metric: str, rows: Sequence[ChartRow], *, label: str, least_span: float = 0) -> Markup:
-    """The rows above their common axis, which covers at least `least_span`. `label` is for screen readers."""
+def row_chart(metric: str, rows: Sequence[ChartRow], *, label: str) -> Markup:
+    """The rows above their common axis. `metric` gives the unit, and `label` is for screen readers."""
     numbers = [dot.value for row in rows for dot in row.dots if dot.value is not None]
     numbers += [row.value for row in rows if row.value is not None]
-    if max(numbers, default=0) > 0.5:  # an axis of lower values begins at 0
-        numbers.append(max(numbers) - least_span)
     ticks, upright = vertical_axis(numbers or [0], is_share=metric_definition(metric).unit == "share")
     x = upright._replace(start=0, end=100)
     labelled_ticks = ticks[:: ceil(len(ticks) / MOST_TICK_LABELS)]

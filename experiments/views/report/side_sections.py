@@ -7,10 +7,10 @@ from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.compare.users.stored_tables import tables_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.measure.metrics import METRICS, metric_definition
+from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
-from splitbrain.experiments.measure.over_seeds import bounded, statistic_name
+from splitbrain.experiments.measure.over_seeds import statistic_name
 from splitbrain.experiments.results.overview.check_results import result_word
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
@@ -26,10 +26,9 @@ from splitbrain.experiments.views.report.elements import note, remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.models_map import models_map
 from splitbrain.experiments.views.report.page import Section, collapsed, optional_section
-from splitbrain.experiments.views.report.row_chart import median_row, row_chart
 from splitbrain.experiments.views.report.setup_view import file_given
+from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.surfaces import drawn
-from splitbrain.experiments.views.report.sweep_chart import Dot
 from splitbrain.experiments.views.report.tradeoff_chart import tradeoff_section
 from splitbrain.experiments.views.report.users_view import is_judged
 from splitbrain.experiments.views.report.words import signed, state_of, table, when, word
@@ -137,28 +136,24 @@ def measured(runs: Sequence[StoredRun]) -> list[Metrics]:
 
 def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
     """The values of each metric, a dot for each run."""
-    about = "A dot is a run, and a cross one that did not pass. A bar marks the median."
+    about = "A dot is a run, the tick is the median; each strip reaches from the smallest value to the largest, "
+    about += "unless they differ by less than matters."
     pictures = [
         h("figure", h("figcaption", h("h3", _title(name, columns))), distribution(columns, name))
         for name in metrics[:STRIPS]
     ]
-    return h("div", h("p", about, cls="lead"), h("div", pictures, cls="small-charts wide"))
+    return h("div", h("p", about, cls="lead"), h("div", pictures, cls="pictures"))
 
 
 def distribution(columns: Sequence[Runs], metric: str) -> Markup:
-    """A metric's values, a row for each variant."""
-    rows = [median_row(metric, name, [_dot(run, metric) for run in runs]) for name, runs in columns]
-    definition = metric_definition(metric)
-    # A difference that does not matter must not look large. Only the axis of a share may begin above 0.
-    least_span = 10 * definition.least if definition.unit == "share" else 0
-    return row_chart(metric, rows, label=f"{title_of(metric)} of each run", least_span=least_span)
-
-
-def _dot(run: StoredRun, metric: str) -> Dot:
-    metrics = run.summary.metrics if run.summary else {}
-    value, is_bound = value_in(metric, metrics), is_lower_bound(metric, metrics)
-    title = f"{run.origin.run}, seed {run.plan.seed}: {bounded(precise_value(metric, value), is_bound=is_bound)}"
-    return Dot("", value, title, "", is_failed=not (run.summary and run.summary.ok), is_bound=is_bound)
+    """A metric's values, a row for each variant; some run must have one."""
+    rows, bounds = {}, set()
+    for side in columns:
+        titles = [f"{run.origin.run}, seed {run.plan.seed}" for run in side.runs]
+        by_run = list(zip(titles, measured(side.runs), strict=True))
+        rows[side.name] = [(title, value_in(metric, metrics)) for title, metrics in by_run]
+        bounds |= {title for title, metrics in by_run if is_lower_bound(metric, metrics)}
+    return strip(metric, rows, bounds=bounds)
 
 
 def _check(name: str, valid: bool | str) -> Markup:

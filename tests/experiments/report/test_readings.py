@@ -4,7 +4,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from splitbrain.compat.report_strips import strip
 from splitbrain.experiments.measure.metrics.reading import worst_outage
 from splitbrain.experiments.results.judge.claims import Measured
 from splitbrain.experiments.results.overview.formatting import precise_value, recovery_text
@@ -18,6 +17,7 @@ from splitbrain.experiments.results.overview.readings import (
 from splitbrain.experiments.views.notebook.plots import spread
 from splitbrain.experiments.views.overview.claim_words import with_range
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
+from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.sweep_chart import Dot, sweep_chart
 
 RECOVERY = "recovery_max_ms"
@@ -71,7 +71,7 @@ def test_tables_claims_and_charts_mark_bounds_and_count_missing_seeds():
     dots = [Dot("1", run.get(RECOVERY), "", "", is_failed=False, is_bound="unrecovered" in run) for run in runs]
     assert text.replace(">", "&gt;") in sweep_chart(RECOVERY, "nodes", ["1"], {"raft": dots})
     dotted = strip(RECOVERY, {"raft": [("a", 2000), ("b", 4000), ("c", None)]}, bounds={"b"})
-    assert text.replace(">", "&gt;") in dotted
+    assert '&gt; 3 s<span class="more">2 of 3 runs' in dotted
     plot = spread(RECOVERY, {"raft": [2000, 4000, None]}, bounds={"raft": [False, True, False]})
     assert "median &gt; 3,000 (2,000 to &gt; 4,000, 2 of 3 runs)" in plot.svg
 

@@ -37,7 +37,7 @@ def test_a_group_shows_every_run_in_its_table_and_as_a_dot_of_each_metric(store,
     assert seen.page.locator("#runs tbody tr").count() == len(runs)
     strip = seen.page.locator("#distributions figure", has=seen.page.locator("h3", has_text="latency p50")).first
     assert strip.locator("circle").count() == len(runs)
-    assert strip.locator(".row-value").count() == 2
+    assert strip.locator(".strip-row").count() == 2
     assert seen.page.evaluate("document.documentElement.scrollWidth") <= 1280
     assert seen.page.locator("[data-curve]").count() == 2
     links = [link.get_attribute("href") for link in seen.page.locator("#runs tbody a").all()]
