@@ -30,7 +30,7 @@ def checks_table(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup | 
 
 def _cell(tally: Sequence[tuple[StoredRun, str]], pages: Mapping[str, str]) -> Child:
     if not tally:
-        return None
+        return remark("not checked")
     squares = []
     for run, result in sorted(tally, key=lambda pair: pair[0].plan.seed):
         state, title = STATES[result], f"seed {run.plan.seed}: {result}"

@@ -6,10 +6,10 @@ from typing import Any
 import msgspec
 
 from splitbrain.chaos.schedule import names_in
-from splitbrain.chaos.words import time_words
 from splitbrain.experiments.define.plan import Step, encode, timeline
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.parameters import parameters_of
+from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure.recording.fault_details import shown_detail
 from splitbrain.experiments.results.judge.step_records import step_records
 from splitbrain.experiments.results.overview.caveats import of_recoveries
@@ -126,7 +126,7 @@ def _time_of(step: Step) -> str:
     }
     for word, ends_ns in named.items():
         if ends_ns[-1] is not None:
-            ends = (time_words(time_ns) for time_ns in dict.fromkeys(ends_ns) if time_ns is not None)
+            ends = (duration_text(time_ns) for time_ns in dict.fromkeys(ends_ns) if time_ns is not None)
             parts.append(f"{word} {' to '.join(ends)}")
     return ", ".join(parts) or "at its turn"
 
