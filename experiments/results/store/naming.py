@@ -1,4 +1,17 @@
-"""Resolves names of runs and groups: a folder, an id, a unique prefix, a tag, `@last~1`, `@last-group`, `NAME~1`."""
+"""Resolves names of runs and groups. Each entry point takes the first of its meanings that matches:
+
+find_run        1. the path of a run's folder, or of its plan   2. `@last`, `@last-group`, each also with `~N`
+                3. a run's folder name or id   4. a tag   5. a prefix of 3   6. `NAME~N`
+group_entries   1. the path of a run's folder, which gives nothing   2. `@last-group`, also with `~N`
+                3. a tag that is no group's id   4. a sweep's id, for its newest group   5. a group's id
+                6. a prefix of 4, or of the id of a group outside sweeps   7. `NAME~N`
+find_group      1. as `group_entries`   2. as `find_run`
+find_runs       1. `NAME`, unless it is also a run's path, folder name or id, a group's id or a tag   2. as `find_group`
+find_entries    1. a group's id   2. as `find_group`
+
+`NAME` is an experiment's latest group, and `NAME~N` the Nth before it, not counting those that `reruns.py` leaves out.
+A meaning that matches several runs in `find_run`, or a prefix of several groups, is an error: the next is not tried.
+"""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -7,11 +20,11 @@ from os.path import isfile
 from pathlib import Path
 from typing import TypeVar
 
-from splitbrain.experiments.define.scenario import SCENARIO
 from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import StoredRun, open_run
 from splitbrain.experiments.results.store.index import LOCK, Entry, entries, entry_of, locked
+from splitbrain.experiments.results.store.reruns import without_reruns
 from splitbrain.experiments.text.plurals import counted
 
 SHOWN = 5  # most names listed in an error
@@ -55,7 +68,9 @@ def find_entries(store: Path, name: str) -> dict[Path, Entry]:
 
     They are to be removed, so a sweep's id first means the group that is listed under it.
     """
-    if group := [entry for entry in entries(store) if name and entry.group == name] or group_entries(store, name):
+    listed_under_name = [entry for entry in entries(store) if name and entry.group == name]
+    group = listed_under_name or group_entries(store, name)
+    if group:
         return {store.absolute() / entry.folder: entry for entry in group}
     folder = _folder(store, name).absolute()
     entry = entry_of(str(folder))
@@ -82,7 +97,7 @@ def find_runs(store: Path, name: str) -> list[StoredRun]:
 
 def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:
     """The groups of each experiment that `NAME~N` counts, back from the last: all but the reruns of some cells."""
-    return {experiment: _without_reruns(groups) for experiment, groups in all_groups(stored).items()}
+    return {experiment: without_reruns(groups) for experiment, groups in all_groups(stored).items()}
 
 
 def all_groups(stored: Iterable[Entry]) -> dict[str, list[list[Entry]]]:
@@ -92,27 +107,6 @@ def all_groups(stored: Iterable[Entry]) -> dict[str, list[list[Entry]]]:
         if entry.group:
             groups.setdefault(entry.experiment, {}).setdefault(entry.group, []).append(entry)
     return {experiment: list(by_id.values()) for experiment, by_id in groups.items()}
-
-
-def _without_reruns(newest_first: Sequence[Sequence[Entry]]) -> list[str]:
-    """The ids of the groups, oldest first. A cell is one variant in one scenario.
-
-    A rerun has only some cells of the next group, of which an earlier group has more. A group that lacks cells because
-    it lost runs is no rerun, so that `compare` still reports the loss.
-    """
-    readable = [[entry for entry in runs if entry.state != "unreadable"] for runs in newest_first]
-    cells = [{(entry.variant, str(entry.matrix.get(SCENARIO))) for entry in runs} for runs in readable]
-    sizes = [max(entry.group_size for entry in runs) for runs in newest_first]
-    kept = [0]
-    for index, its_cells in enumerate(cells[1:], 1):
-        next_cells = cells[kept[-1]]
-        has_lost_runs = len(readable[index]) < sizes[index] and sizes[index] >= sizes[kept[-1]]
-        is_subset = bool(its_cells) and its_cells < next_cells
-        earlier_has_more = (len(earlier & next_cells) > len(its_cells) for earlier in cells[index + 1 :])
-        is_rerun = is_subset and not has_lost_runs and any(earlier_has_more)
-        if not is_rerun:
-            kept.append(index)
-    return [newest_first[index][0].group for index in reversed(kept)]
 
 
 def steps_back(name: str) -> tuple[str, int]:
@@ -132,7 +126,10 @@ def name_of_previous(store: Path, name: str) -> str | None:
 def _earlier_group(store: Path, stored: Sequence[Entry], name: str) -> list[Entry]:
     """The runs of an experiment's `NAME~N`; none for any other name. Raises StoreError if it has too few groups."""
     experiment, steps = steps_back(name)
-    if experiment == name or not (groups := groups_by_experiment(stored).get(experiment)):
+    if experiment == name:
+        return []
+    groups = groups_by_experiment(stored).get(experiment)
+    if not groups:
         return []
     if steps >= len(groups):
         raise StoreError(f"{store} holds {counted(len(groups), 'group')} of {experiment}; the first is {groups[0]}")
@@ -149,8 +146,6 @@ def group_entries(store: Path, name: str) -> list[Entry]:
 
     Raises: StoreError if the name matches more than one group.
     """
-    from splitbrain.experiments.results.store.groups import sweep_of  # lazy: a plain run names no group
-
     if is_run_folder(Path(name)):
         return []
     stored = entries(store)
@@ -162,12 +157,22 @@ def group_entries(store: Path, name: str) -> list[Entry]:
     tagged = [entry for entry in stored if name in entry.tags]
     if tagged and name not in groups:
         return tagged
-    newest = {sweep_of(group) or group: group for group in groups}  # a sweep's id means its newest group
-    exact = newest.get(name, name)
-    matches = [exact] if exact in groups else [group for key, group in newest.items() if name and key.startswith(name)]
+    matches = _groups_named(groups, name)
     if len(matches) > 1:
         raise StoreError(f"{name!r} names {len(matches)} groups: {some(reversed(matches))}")
     return [entry for entry in stored if entry.group in matches] or _earlier_group(store, stored, name)
+
+
+def _groups_named(groups: Sequence[str], name: str) -> list[str]:
+    """The newest group of the sweep with this id, or else the group with this id, or else those with this prefix."""
+    from splitbrain.experiments.results.store.groups import sweep_of  # lazy: a plain run names no group
+
+    newest = {sweep_of(group) or group: group for group in groups}  # a group outside sweeps stands for itself
+    if name in newest:
+        return [newest[name]]
+    if name in groups:
+        return [name]
+    return [group for key, group in newest.items() if name and key.startswith(name)]
 
 
 def groups_in_order(stored: Sequence[Entry]) -> list[str]:
