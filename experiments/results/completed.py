@@ -82,7 +82,7 @@ def _with_steps(run: StoredRun, summary: Summary) -> Summary:
         return summary
     if effects.injected and not effects.remarks:  # each skipped step left a remark, so most runs need not be read
         return summary
-    from splitbrain.experiments.results.judge.step_records import released_records  # lazy: only old runs need them
+    from splitbrain.experiments.results.judge.released_steps import released_records  # lazy: only old runs need them
     from splitbrain.experiments.results.store.recorded import recording_of
 
     return replace(summary, effects=replace(effects, steps=released_records(run.plan, recording_of(run))))

@@ -1,7 +1,9 @@
 """Computes the verdicts on a run, on a group of runs, and on claims from texts.
 
 Start with `judge.py`. `verdicts.py` runs the checkers, `claims.py` compares claims with measurements, and
-`group.py` decides whether a group is ok. `step_records.py` says what became of each step of the schedule.
+`group.py` decides whether a group is ok. `step_records.py` says what became of each step of the schedule. It
+uses `expanded_steps.py` (how often a step is due), `shortfalls.py` (turns that went wrong), `unreached_steps.py` and
+`waiting_steps.py` (turns that did not come), and `released_steps.py` (runs by earlier releases).
 """
 
 from splitbrain.experiments.results.judge.judge import Judged, judge_group, judge_run, named_checkers

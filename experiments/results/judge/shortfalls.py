@@ -16,7 +16,7 @@ from splitbrain.experiments.measure.checkers.internal.commands import undone_com
 from splitbrain.experiments.measure.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.measure.recording.fault_hits import Hit
 from splitbrain.experiments.results.judge.failed_starts import Stuck, why_stuck
-from splitbrain.experiments.results.store.summary import StepOutcome
+from splitbrain.experiments.results.store.summary import StepOutcome, StepRecord
 
 ALLOW = "to allow that, write allow_empty: true"
 BLOCK_ALL_WRITES = "write read_only, which blocks all writes, or else allow_empty: true"
@@ -39,6 +39,20 @@ class Shortfall(NamedTuple):
     at_ns: int | None
     why: str
     remedy: str = ""
+
+    def as_record(self, place: str, fault: str, *, written: int, injected: int, is_optional: bool) -> StepRecord:
+        """The record of a step that reports this turn."""
+        return StepRecord(
+            place=place,
+            fault=fault,
+            outcome=self.outcome,
+            written=written,
+            injected=injected,
+            at_ns=self.at_ns,
+            why=self.why,
+            remedy=self.remedy,
+            is_optional=is_optional,
+        )
 
 
 ByInjection: TypeAlias = Iterator[tuple[int, Shortfall]]  # each with the number of its injection

@@ -6,7 +6,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.command_outcomes import command_outcomes
 from splitbrain.experiments.measure.users.windows import fault_label, numbered
-from splitbrain.experiments.results.judge.step_records import places_by_key
+from splitbrain.experiments.results.judge.expanded_steps import places_by_key
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store.summary import CommandRecord
 
