@@ -253,9 +253,9 @@ def test_a_message_waits_from_its_send_until_a_consumer_first_has_it(queue):
 
 
 def test_a_very_long_run_has_the_same_messages_in_steps_of_time(queue, monkeypatch):
-    exact = merged(list(deliveries_in(recording_of(queue)).requests.values()))
+    exact = merged(list(deliveries_in(recording_of(queue)).values()))
     monkeypatch.setattr(columns, "MOST_EXACT", 0)
-    rows = merged(list(deliveries_in(on_disk(queue)).requests.values()))
+    rows = merged(list(deliveries_in(on_disk(queue)).values()))
     assert rows.sizes.sum() == pytest.approx(exact.sizes.sum(), abs=1)
     assert rows.waits_ms.max() == pytest.approx(exact.waits_ms.max(), rel=0.05)
 
@@ -274,7 +274,7 @@ def test_messages_that_had_the_time_are_never_delivered_and_the_latest_count_as_
 @pytest.mark.parametrize("settle", ["0s", "1500ms"])
 def test_a_calm_run_has_no_harm_of_deliveries(tmp_path, settle):
     run = stored(tmp_path, QUEUE.replace("1500ms", settle))
-    assert deliveries_in(recording_of(run)).requests
+    assert deliveries_in(recording_of(run))
     assert not delivery_harms(run)
     assert not losses(run)
 
