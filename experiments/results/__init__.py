@@ -3,6 +3,7 @@
 meters/     the counters and gauges that Prometheus gets, also during the run
 survival/   the table of designs under scenarios
 anomalies/  a failed check, as the operations that show it
+impact/     the harms of a run, which follow from its periods
 periods/    what users got in each period of a run
 overview/   the rows with which every screen and page begins
 harms/      who a fault harmed, how, for how long and why, and the words for it

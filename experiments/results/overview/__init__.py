@@ -15,4 +15,5 @@ formatting.py     the values of metrics, times and long lists as text
 fault_words.py    a fault's title (default_wording.py: that of a fault which declares none)
 fault_bars.py     the bars of faults in a timeline (command_records.py: what a summary keeps of commands)
 users.py          what a summary keeps of the table of users
+stopped_runs.py   the metrics of a run that was stopped before it had any
 """
