@@ -64,7 +64,7 @@ def results_of(pair, store, seed=1):
 def amount(result, aspect):
     """How much of a kind of harm a cell has."""
     if aspect == "outage":
-        return result.typical.outage.length_ms if result.typical.outage else 0
+        return max((outage.length_ms for outage in result.typical.outages), default=0)
     harms = result.typical.of_kinds(aspect)
     return len(harms) if aspect in GRAVE else total_severity(harms)
 
