@@ -481,7 +481,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.views.report.series": ("compat.report_series",),
     "experiments.views.report.services": ("experiments.views.overview.services", "compat.report_services"),
     "experiments.views.report.side_sections": ("compat.report",),
-    "experiments.views.report.strips": ("experiments.views.report.axes", "compat.report"),
+    "experiments.views.report.strips": ("experiments.views.axes", "compat.report"),
     "experiments.views.report.surfaces": ("experiments.views.overview.surfaces",),
     "experiments.views.report.verdicts": ("compat.report",),
     "experiments.views.report.words": (

@@ -25,7 +25,6 @@ from splitbrain.experiments.measure.recording.final_phase import before_final_wa
 from splitbrain.experiments.results.judge.built_in_steps import has_built_in_steps
 from splitbrain.experiments.results.judge.expanded_steps import ExpandedStep, expanded_steps
 from splitbrain.experiments.results.judge.failed_starts import failed_start, stuck_servers
-from splitbrain.experiments.results.judge.released_steps import released_records
 from splitbrain.experiments.results.judge.shortfalls import ALLOW, Shortfall, of_injections, of_skip
 from splitbrain.experiments.results.judge.unreached_steps import NO_TURN, missed_turns, why_unreached
 from splitbrain.experiments.results.judge.waiting_steps import awaited_by_steps
@@ -55,6 +54,8 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     run = before_final_wait(recording)
     names_steps = all(fault.key for fault in run.faults) and all(skip.cause for skip in run.skipped)
     if not names_steps:
+        from splitbrain.experiments.results.judge.released_steps import released_records  # lazy: for old runs
+
         return released_records(plan, run)
     steps = {expanded.key: expanded for expanded in expanded_steps(plan) if expanded.step.fault}
     begun = {fault.key for fault in run.faults}
