@@ -24,7 +24,6 @@ from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import StoredRun, open_run
 from splitbrain.experiments.results.store.index import LOCK, Entry, entries, entry_of, locked
-from splitbrain.experiments.results.store.reruns import without_reruns
 from splitbrain.experiments.text.plurals import counted
 
 SHOWN = 5  # most names listed in an error
@@ -97,6 +96,8 @@ def find_runs(store: Path, name: str) -> list[StoredRun]:
 
 def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:
     """The groups of each experiment that `NAME~N` counts, back from the last: all but the reruns of some cells."""
+    from splitbrain.experiments.results.store.reruns import without_reruns  # lazy: a run looks up no name
+
     return {experiment: without_reruns(groups) for experiment, groups in all_groups(stored).items()}
 
 
