@@ -1,17 +1,18 @@
 # `make demo` and `make test` are each enough on a fresh clone: both install what they need.
 BIN = .venv/bin
-PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)$$/\1/p' setup.cfg)
-# Prints the interpreter behind a command or a venv, if its version is supported.
-PRINT_BASE = import os, sys; "%d.%d" % sys.version_info[:2] in "$(PYTHONS)".split() or sys.exit(1); print(os.path.realpath(sys._base_executable))
+PYTHON_VERSION := $(shell cat .python-version)
+# Prints the interpreter behind a command or a venv, if it has that version.
+PRINT_BASE = import os, sys; "%d.%d" % sys.version_info[:2] == "$(PYTHON_VERSION)" or sys.exit(1); print(os.path.realpath(sys._base_executable))
 IS_COMPLETE = import ensurepip, sysconfig; open(sysconfig.get_path("include") + "/Python.h")
 # Without PYTHON, an existing .venv keeps its own. A new one gets the first that can make a venv and compile, if any.
-# The distribution's Python comes first: pyenv's usual build takes a fifth longer.
-CANDIDATES = /usr/bin/python3 python3 $(PYTHONS:%=python%) python
+CANDIDATES = python$(PYTHON_VERSION) python3 python
 first_python = $(shell for python in $(1); do "$$python" -c '$(2); $(PRINT_BASE)' 2>/dev/null && break; done)
 VENV_PYTHON := $(call first_python,$(BIN)/python,pass)
 FOUND_PYTHON = $(or $(call first_python,$(CANDIDATES),$(IS_COMPLETE)),$(call first_python,$(CANDIDATES),import ensurepip),$(call first_python,$(CANDIDATES),pass))
 BASE_PYTHON := $(if $(PYTHON),$(call first_python,"$(PYTHON)",pass),$(or $(VENV_PYTHON),$(FOUND_PYTHON)))
-UNSUPPORTED = splitbrain needs Python $(firstword $(PYTHONS)) to $(lastword $(PYTHONS)), and $(if $(PYTHON),$(PYTHON) is none of them,there is none on the PATH); name one with: make PYTHON=/path/to/python
+UNSUPPORTED = splitbrain needs Python $(PYTHON_VERSION), the latest for which Ray has a build, and \
+	$(if $(PYTHON),$(PYTHON) is not that version,there is none on the PATH). \
+	Get it with `uv python install $(PYTHON_VERSION)` or `pyenv install $(PYTHON_VERSION)`, or name it with `make PYTHON=/path/to/python`
 VENV = .venv/pyvenv.cfg
 # The steps of the installation, in order. Each file exists once its step is complete.
 FIRST_PACKAGES = .venv/.first-packages
@@ -63,7 +64,7 @@ STEPPER = cluster/processes/lockstep.c cluster/processes/preload.c $(shell find 
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help install setup demo quick test test-ci test-all test-rest test-sim test-ray test-slice test-long test-versions costs lint format docs site claims release layouts clean
+.PHONY: help install setup demo quick test test-ci test-all test-rest test-sim test-ray test-slice test-long costs lint format docs site claims release layouts clean
 .PHONY: test-parts clang-tidy $(LINTS)
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 15
@@ -209,14 +210,11 @@ test-slice: setup ## some of the long tests, in rotation: usually ten minutes
 	@echo "to repeat these tests: make test-slice ROTATION=$(ROTATION)"
 	@$(SIDE_BY_SIDE) test-ray test-sim SELECT=long OPTIONS="$(call rotate,600) $(OPTIONS)"
 
-test-long: setup ## the long searches, test-versions, and all properties with new examples
+test-long: setup ## the long searches, and all properties with new examples
 	@SPLITBRAIN_EXAMPLES=search $(SIDE_BY_SIDE) test-ray test-sim SELECT="(long or hypothesis)"
 
 costs: setup ## measure the tests of test-sim, for tests/costs.txt
 	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -n 2 --dist loadfile -m "not long and not ray" --record-costs $(OPTIONS)
-
-test-versions: setup ## the main commands with the lowest and the newest versions that setup.cfg allows
-	$(BIN)/pytest -m long tests/installed/test_versions.py
 
 docs: setup ## write the documents that are made from the code
 	$(BIN)/python -m splitbrain.experiments.views.reference.documents

@@ -4,7 +4,6 @@ What is compiled is optional: where there is no C compiler, splitbrain is instal
 """
 
 import os
-import re
 import subprocess
 import sys
 import sysconfig
@@ -97,7 +96,9 @@ def stepper() -> list[Extension]:
     """
     if sysconfig.get_platform() != "linux-x86_64":
         return []
-    flags = ["-g0", "-D_GNU_SOURCE", "-Wall", "-Wextra", *(["-Werror"] if os.environ.get("SPLITBRAIN_WERROR") else [])]
+    flags = ["-std=gnu23", "-g0", "-D_GNU_SOURCE", "-Wall", "-Wextra"]
+    if os.environ.get("SPLITBRAIN_WERROR"):
+        flags.append("-Werror")
     main = Path(STEPPER.replace(".", "/") + ".c")
     sources = [main, *sorted(main.with_name("stepper").rglob("*.c"))]
     library = str(main.with_name("preload.c"))
@@ -109,10 +110,14 @@ def stepper() -> list[Extension]:
 
 
 def refuse_other_pythons() -> None:
-    """Exit unless this Python is among the classifiers. uv ignores the upper bound of `python_requires`."""
-    supported = re.findall(r"Python :: (3\.\d+)", Path("setup.cfg").read_text())
-    if (version := sysconfig.get_python_version()) not in supported:
-        sys.exit(f"splitbrain needs Python {supported[0]} to {supported[-1]}, and this is {version}")
+    """Exit under any other Python. pip would give no reason, and uv ignores the upper bound of `python_requires`."""
+    needed = Path(".python-version").read_text().strip()
+    if (version := sysconfig.get_python_version()) != needed:
+        sys.exit(
+            f"splitbrain needs Python {needed}, the latest for which Ray has a build, and this is {version}. "
+            f"Get it with `uv python install {needed}` or `pyenv install {needed}`, "
+            f"and install splitbrain into an environment made with `python{needed} -m venv`."
+        )
 
 
 def refuse_missing_links() -> None:

@@ -42,7 +42,7 @@ def skip(tools: str, reason: str) -> bool:
 
 def check_javascript(files: list[str], *, only_format: bool) -> bool:
     if not shutil.which("node") or not NODE_TOOLS.exists():
-        return skip("ESLint and Prettier", "install Node.js 18.18 or later, and run `npm ci --prefix .ci/lint`")
+        return skip("ESLint and Prettier", "install Node.js 26, and run `npm ci --prefix .ci/lint`")
     prettier = (NODE_TOOLS / "prettier", "--config", HERE / "prettier.json", *files)
     if only_format:
         return passes(*prettier, "--write")
@@ -65,7 +65,7 @@ def lint_c(files: list[str]) -> bool:
         return skip("clang-tidy", "it needs Linux on x86-64, and C headers, as from `apt install libc6-dev`")
     line_filter = json.dumps([{"name": file} for file in files])
     options = ("--quiet", f"--config-file={HERE / 'clang-tidy.yaml'}", f"--line-filter={line_filter}")
-    return passes(clang_tidy, *options, *sources(".c"), "--", "-D_GNU_SOURCE", "-Wall", "-Wextra")
+    return passes(clang_tidy, *options, *sources(".c"), "--", "-std=gnu23", "-D_GNU_SOURCE", "-Wall", "-Wextra")
 
 
 def main() -> int:

@@ -106,7 +106,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
-        with: {python-version: "3.12"}
+        with: {python-version: "3.14"}
       - name: Install
         env: # a repository variable with what pip installs: git+https://HOST/splitbrain.git@COMMIT, or a wheel
           SOURCE: ${{ vars.SPLITBRAIN_SOURCE }}

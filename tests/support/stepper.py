@@ -16,7 +16,7 @@ from splitbrain.cluster.processes.program import LOCKSTEP, NEVER
 from splitbrain.cluster.processes.virtual.disk import NO_SPACE, SYNC, WRITTEN, NodeDisk
 from splitbrain.cluster.processes.virtual.stepper import EXITED, OUTPUT, NodeStepper, exit_code
 
-COMPILE = ["cc", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror"]
+COMPILE = ["cc", "-std=gnu23", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror"]
 SANITIZERS = ["-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 ENVIRONMENT = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
 WALL_OFFSET_NS = 1_700_000_000 * 10**9

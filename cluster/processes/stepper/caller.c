@@ -96,7 +96,7 @@ void emit_frame(uint32_t kind, uint64_t key, const void *bytes, size_t length) {
     if (step_output.end > MOST_BYTES) finish(CANNOT_STEP, "it prints or sends more than 64 MiB without waiting");
 }
 
-_Noreturn void finish(enum outcome outcome, const char *format, ...) {
+[[noreturn]] void finish(enum outcome outcome, const char *format, ...) {
     char text[PATH_MAX];
     va_list values;
     va_start(values, format);
@@ -116,12 +116,12 @@ _Noreturn void finish(enum outcome outcome, const char *format, ...) {
     }
 }
 
-_Noreturn void finish_refused(const char *facility, const char *reason) {
+[[noreturn]] void finish_refused(const char *facility, const char *reason) {
     finish(CANNOT_STEP, "%s is not allowed here (%s); in Docker, add `--security-opt seccomp=unconfined`", facility,
            reason);
 }
 
-_Noreturn void finish_at_limit(const char *option) {
+[[noreturn]] void finish_at_limit(const char *option) {
     finish(CANNOT_STEP, "it needs more than `ulimit %s` allows here, so raise that limit", option);
 }
 

@@ -46,13 +46,13 @@ void emit_frame(uint32_t kind, uint64_t key, const void *bytes, size_t length);
 
 /* Kills all processes, and gives this and every later request the same response. With CANNOT_STEP the text continues
  * "n1 can't run in virtual time: ", and the caller adds the remedy `clock: real`. */
-_Noreturn void finish(enum outcome outcome, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[noreturn]] void finish(enum outcome outcome, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Finishes because this machine forbids a facility. */
-_Noreturn void finish_refused(const char *facility, const char *reason);
+[[noreturn]] void finish_refused(const char *facility, const char *reason);
 
 /* Finishes because a limit of the user's shell is reached. `option` is that of `ulimit`. */
-_Noreturn void finish_at_limit(const char *option);
+[[noreturn]] void finish_at_limit(const char *option);
 
 /* Returns the result of a call of our own, or finishes with errno if it is negative. */
 long must(long result, const char *what);

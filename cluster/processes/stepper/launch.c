@@ -24,14 +24,14 @@ static void detach(void) {
     setsid();
 }
 
-static _Noreturn void exit_refused(const char *facility) {
+[[noreturn]] static void exit_refused(const char *facility) {
     SHARED->refused = facility;
     SHARED->error = errno;
     _exit(NOT_FOUND);
 }
 
 /* Runs in the child. It offers itself for tracing; nothing here ever attaches to a process. */
-static _Noreturn void execute(char **command, pid_t tracer) {
+[[noreturn]] static void execute(char **command, pid_t tracer) {
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* PTRACE_O_EXITKILL is not set yet */
     if (getppid() != tracer) _exit(NOT_FOUND);
     if (options.is_node) detach();

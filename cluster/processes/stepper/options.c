@@ -6,7 +6,7 @@
 
 struct options options;
 
-static _Noreturn void exit_with_usage(void) {
+[[noreturn]] static void exit_with_usage(void) {
     fputs("usage: lockstep [-stij] SEED PROGRAM [ARGUMENT...]\n"
           "       lockstep [-stijfr] [-w SHARED_PATH]... -n HOST_NAME -a ADDRESS -h HOSTS SEED [PATH_IN_NODE "
           "PATH_ON_MACHINE]...\n",

@@ -67,7 +67,7 @@ const char *program_name(struct thread *thread) {
     return name;
 }
 
-_Noreturn void refuse_call(struct thread *thread, const char *detail) {
+[[noreturn]] void refuse_call(struct thread *thread, const char *detail) {
     finish(CANNOT_STEP, "`%s` calls %s%s%s, which is not emulated", program_name(thread), call_name(thread->call),
            detail ? " with " : "", detail ? detail : "");
 }

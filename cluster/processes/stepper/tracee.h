@@ -29,7 +29,7 @@ long read_proc_number(pid_t tid, const char *name, const char *label); /* the on
 const char *program_name(struct thread *thread);
 
 /* Ends the run: "`redis-server` calls NAME with DETAIL, which is not emulated". The detail may be NULL. */
-_Noreturn void refuse_call(struct thread *thread, const char *detail);
+[[noreturn]] void refuse_call(struct thread *thread, const char *detail);
 
 /* Not for families. */
 #define SYSCALL_BYTES 2 /* of the instruction */

@@ -57,7 +57,7 @@ void reset_watchdog(void) {
 }
 
 /* A node has several programs, so the text names the one. */
-static _Noreturn void give_up(struct thread *thread, const char *reason) {
+[[noreturn]] static void give_up(struct thread *thread, const char *reason) {
     if (options.is_node) finish(CANNOT_STEP, "in `%s`, %s", program_name(thread), reason);
     finish(CANNOT_STEP, "%s", reason);
 }
@@ -85,7 +85,7 @@ static bool is_blocked(struct thread *thread) {
     return !read_program_output() && poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, 0) > 0;
 }
 
-static _Noreturn void give_up_blocked(struct thread *thread) {
+[[noreturn]] static void give_up_blocked(struct thread *thread) {
     char call[32], reason[128];
     read_proc(thread->tid, "syscall", call, sizeof call);
     if (!isdigit(call[0])) give_up(thread, "a thread waits for something that is not emulated");

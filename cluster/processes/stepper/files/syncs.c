@@ -70,7 +70,7 @@ long sync_result(struct thread *thread) {
 }
 
 /* What one node or run finds there of another would look like the server's bug. */
-static _Noreturn void refuse_shared_data(struct thread *thread, int fd) {
+[[noreturn]] static void refuse_shared_data(struct thread *thread, int fd) {
     char link[OWN_PATH_BYTES], path[PATH_MAX] = "";
     own_path(thread, fd, "", link);
     must(readlink(link, path, sizeof path - 1), "readlink");

@@ -16,9 +16,9 @@ static bool is_full(const char *folder) {
     return !statfs(folder, &room) && !room.f_bavail;
 }
 
-static _Noreturn void finish_at_disk_size(void) { finish(EXCEEDS_DISK, "%llu", disk_size_bytes); }
+[[noreturn]] static void finish_at_disk_size(void) { finish(EXCEEDS_DISK, "%llu", disk_size_bytes); }
 
-static _Noreturn void finish_without_room(struct thread *thread) {
+[[noreturn]] static void finish_without_room(struct thread *thread) {
     if (disk_size_bytes && is_full(NODE_FOLDER)) finish_at_disk_size();
     finish(CANNOT_STEP, "this machine's memory has no room for the files of `%s`", program_name(thread));
 }

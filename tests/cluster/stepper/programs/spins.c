@@ -1,6 +1,5 @@
 /* Waits for a sleeping thread without any system call: on a flag under a mutex, and then on a spin lock. */
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <unistd.h>
 
