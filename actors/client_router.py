@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from splitbrain.actors.client import ClientSettings
 
 
-def new_router(node: Node, settings: "ClientSettings", route: Route) -> Router | None:
+def new_router(node: Node, settings: ClientSettings, route: Route) -> Router | None:
     """A pool's router, if it has one. Sets the route's near servers to those that it prefers."""
     routing = routing_of(settings.workload)
     if routing is None:

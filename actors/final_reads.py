@@ -77,6 +77,6 @@ class FinalReads(RetryQueue[FinalRead]):
     """The final reads of one pool that have not succeeded yet."""
 
     @classmethod
-    def of(cls, calls: Iterable[Call], servers: Sequence[NodeId]) -> "FinalReads":
+    def of(cls, calls: Iterable[Call], servers: Sequence[NodeId]) -> FinalReads:
         """Queue every call for every server."""
         return cls([FinalRead(*call, server) for call in calls for server in servers][::-1])

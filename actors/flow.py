@@ -37,11 +37,11 @@ def failure(error: str, value: Value) -> Failed:
 class Promise(msgspec.Struct, eq=False):  # a struct, because it is built in a third of the time
     """The future result of a call, a sleep or a flow. Any number of flows may await it, even after it is resolved."""
 
-    flows: "Flows"
+    flows: Flows
     done: bool = False
     value: Any = None
     why: Exception | None = None  # the exception, if it failed
-    waiting: list["Flow | First"] = []
+    waiting: list[Flow | First] = []
     heard: bool = False  # whether a waiter has received its result, so that a failure was noticed
 
     def end(self, value: Any = None, why: Exception | None = None) -> None:
@@ -53,7 +53,7 @@ class Promise(msgspec.Struct, eq=False):  # a struct, because it is built in a t
                 if why is not None:
                     why.__traceback__ = None
 
-    def __await__(self) -> Generator["Promise", None, Any]:
+    def __await__(self) -> Generator[Promise, None, Any]:
         if not self.done:
             yield self
         if self.why is not None:
@@ -88,7 +88,7 @@ class First(Promise, eq=False):
             self.end(promise.value, promise.why)
 
 
-def first_of(flows: "Flows", promises: Sequence[Promise]) -> First:
+def first_of(flows: Flows, promises: Sequence[Promise]) -> First:
     """A promise of the first of `promises` to succeed. Raises ValueError if the sequence is empty."""
     if not promises:
         raise ValueError("there is nothing to wait for")

@@ -23,6 +23,6 @@ class SettleTimes(NamedTuple):
     after_write_ns: int = SECOND  # without faults, no message takes this long
     after_fault_ns: int = SECOND  # by default also the longest pause between two attempts of a service's call
 
-    def at_least(self, other: "SettleTimes") -> "SettleTimes":
+    def at_least(self, other: SettleTimes) -> SettleTimes:
         """The field-by-field maximum of the two."""
         return SettleTimes(*map(max, self, other))

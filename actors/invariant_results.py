@@ -143,7 +143,7 @@ def _returns_condition(function: Callable[..., Any]) -> bool:
     try:
         source = inspect.getsource(function)
         tree = ast.parse(f"if True:\n{source}" if source[0].isspace() else source)
-    except (OSError, SyntaxError, TypeError):
+    except OSError, SyntaxError, TypeError:
         return False
     match [node.value for node in ast.walk(tree) if isinstance(node, ast.Return)]:
         case [ast.BoolOp(ast.Or(), [ast.UnaryOp(ast.Not()) | ast.Compare(), *_])]:

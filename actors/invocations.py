@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from splitbrain.actors.client import Client
 
 
-def send_call(client: "Client", slot: Slot, call: Call, intended_ns: int, session: NodeId | None = None) -> None:
+def send_call(client: Client, slot: Slot, call: Call, intended_ns: int, session: NodeId | None = None) -> None:
     """Invoke a call on an idle process, and send its request."""
     settings, load, now_ns = client.settings, client.load, client.node.monotonic_ns()
     hot = load.hot_share and client.hot.random() < load.hot_share
@@ -31,7 +31,7 @@ def send_call(client: "Client", slot: Slot, call: Call, intended_ns: int, sessio
     client.launch(slot, target, now_ns)
 
 
-def begin_preload(client: "Client", slot: Slot) -> bool:
+def begin_preload(client: Client, slot: Slot) -> bool:
     """Let an idle process write the pool's next preloaded key. Returns whether there was one to write now."""
     preload, writes = client.settings.preload, client._preload
     if preload is None or not writes.queued or len(writes.open) >= preload.writers:
@@ -45,7 +45,7 @@ def begin_preload(client: "Client", slot: Slot) -> bool:
     return True
 
 
-def report_unwritten(client: "Client") -> None:
+def report_unwritten(client: Client) -> None:
     """Report the preloaded keys that a pool has not tried to write, once it starts no more operations."""
     preload = client.settings.preload
     if preload is None or not preload.skips_unwritten:
@@ -54,11 +54,11 @@ def report_unwritten(client: "Client") -> None:
         client.node.emit(KeysUnwritten(client.settings.name, untried.start, untried.stop, untried.step))
 
 
-def _on_skip_unwritten(client: "Client", _: NodeId, skip: SkipUnwritten) -> None:
+def _on_skip_unwritten(client: Client, _: NodeId, skip: SkipUnwritten) -> None:
     client._preload.unwritten = skip.reports
 
 
-def invoke(client: "Client", slot: Slot, call: Call, key: str, intended_ns: int) -> Command:
+def invoke(client: Client, slot: Slot, call: Call, key: str, intended_ns: int) -> Command:
     """Open a call's command in a slot, and emit its `Invoke`."""
     slot.serial += 1
     value = client.value_for(slot, call, key)

@@ -175,7 +175,7 @@ class Actor:
     is_repeatable: ClassVar[bool] = True  # whether the seed alone determines what it does on the simulator
     retried_calls: ClassVar[tuple[str, ...]] = RETRIED_CALLS
     """Functions of other services that it retries until they answer. Meanwhile a last read can't prove a lost write."""
-    client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if not the default `Client`
+    client_type: ClassVar[type[Client] | None] = None  # the class of its clients, if not the default `Client`
     leader_names: ClassVar[tuple[str, ...]] = ()  # aliases of `leader` in schedules, such as coordinator
     calls_model: ClassVar[str | None] = None  # the model of its functions, for checkers: see `Workload.model`
     any_server: ClassVar[bool] = False  # whether a client may send each operation to another server
@@ -234,7 +234,7 @@ class Actor:
         self.node = node
 
     @classmethod
-    def made_for(cls, node: Node, settings: Any) -> "Actor":
+    def made_for(cls, node: Node, settings: Any) -> Actor:
         """Create the actor for a node: an instance of this class. Override it to choose a class for each node."""
         return cls(node, settings)
 
@@ -295,7 +295,7 @@ class Actor:
         """Called every 10 ms after a planned restart, until it returns True: only then is the next server stopped."""
         return True
 
-    def _caller_slots(self) -> "Sequence[Slot]":
+    def _caller_slots(self) -> Sequence[Slot]:
         """The slots of its calls to servers, by which a planned stop finds their open requests."""
         return ()
 
@@ -330,7 +330,7 @@ class Actor:
         """Values that never decrease during an incarnation, by name. Checked after each handler, like `check`."""
         return {}
 
-    def changed_parts(self) -> "Mapping[str, Actor]":
+    def changed_parts(self) -> Mapping[str, Actor]:
         """Actors inside this one that handlers may have changed since the last call, by name.
 
         A run that checks invariants checks only these after each handler, instead of the whole actor.

@@ -69,7 +69,7 @@ class Router(msgspec.Struct):
     outsiders: set[NodeId] = set()  # the servers that `tiers` lacks because they are no members
 
     @classmethod
-    def of(cls, routing: Routing, usual: Choice, by_distance: list[list[NodeId]], timeout_ns: int) -> "Router":
+    def of(cls, routing: Routing, usual: Choice, by_distance: list[list[NodeId]], timeout_ns: int) -> Router:
         """A router that makes the system's `usual` choice, unless `routing` names one."""
         choice = usual if routing.choose == "auto" else routing.choose
         return cls(routing, choice, _tiers(routing, choice, by_distance), timeout_ns, by_distance=by_distance)

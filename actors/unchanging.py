@@ -116,7 +116,7 @@ def _hints(kind: type) -> dict[str, Any]:
     """Field -> its type. Empty if an annotation can't be resolved at run time, which msgspec reports later."""
     try:
         return get_type_hints(kind) if _field_names(kind) else {}
-    except (NameError, TypeError):
+    except NameError, TypeError:
         return {}
 
 

@@ -51,14 +51,14 @@ def _echo(there: Connection, keys: Keys) -> None:
         outbox.send(encode(Token(decode(inbox.recv()).laps + 1)))
 
 
-def _inbox(context: "zmq.Context[zmq.Socket[bytes]]", keys: Keys) -> "tuple[zmq.Socket[bytes], str]":
+def _inbox(context: zmq.Context[zmq.Socket[bytes]], keys: Keys) -> tuple[zmq.Socket[bytes], str]:
     socket = context.socket(zmq.PULL)
     socket.curve_server = True
     socket.curve_publickey, socket.curve_secretkey = keys
     return socket, listen(socket, LOOPBACK)
 
 
-def _outbox(context: "zmq.Context[zmq.Socket[bytes]]", keys: Keys, address: str) -> "zmq.Socket[bytes]":
+def _outbox(context: zmq.Context[zmq.Socket[bytes]], keys: Keys, address: str) -> zmq.Socket[bytes]:
     socket = context.socket(zmq.PUSH)
     socket.curve_serverkey = keys.public
     socket.curve_publickey, socket.curve_secretkey = new_keys()

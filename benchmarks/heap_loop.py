@@ -23,7 +23,7 @@ TRIP_NS = 150_000
 class BareNode(Meters):
     """A minimal node API: messages and timers go on a heap, saves and events are discarded."""
 
-    def __init__(self, loop: "HeapLoop", node_id: NodeId, peers: Sequence[NodeId], regions: Sequence[str]) -> None:
+    def __init__(self, loop: HeapLoop, node_id: NodeId, peers: Sequence[NodeId], regions: Sequence[str]) -> None:
         self.loop, self.id, self.peers, self.regions = loop, node_id, peers, regions
         self.services = {"n": peers}
         self.incarnation = self.version = 0
@@ -100,9 +100,9 @@ class BareNode(Meters):
 class UnevenNode(BareNode):
     """A node whose messages take the loop's next latency each, in FIFO order per link."""
 
-    loop: "UnevenLoop"
+    loop: UnevenLoop
 
-    def __init__(self, loop: "HeapLoop", node_id: NodeId, peers: Sequence[NodeId], regions: Sequence[str]) -> None:
+    def __init__(self, loop: HeapLoop, node_id: NodeId, peers: Sequence[NodeId], regions: Sequence[str]) -> None:
         super().__init__(loop, node_id, peers, regions)
         self.last_due_ns = dict.fromkeys(range(len(regions)), 0)
 

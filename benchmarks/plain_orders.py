@@ -37,7 +37,7 @@ class Operation:
 class Server:
     """The part of `Node` that the measured protocols use. A handler's saves are durable when it returns."""
 
-    def __init__(self, run: "PlainRun", node: NodeId) -> None:
+    def __init__(self, run: PlainRun, node: NodeId) -> None:
         self.run, self.id, self.peers, self.incarnation = run, node, run.ids, -1
         self.facts: dict[str, Any] = {}
         self.logs: dict[str, list[Any]] = {}

@@ -44,7 +44,7 @@ class Rate(NamedTuple):
     def best(self) -> float:
         return max(self.slices)
 
-    def ratio_to(self, other: "Rate") -> float:
+    def ratio_to(self, other: Rate) -> float:
         return self.best() / other.best()
 
 

@@ -12,7 +12,7 @@ from splitbrain.cluster.fabric import Setup
 class SimpyNode(BareNode):
     """The node API over a SimPy environment. Without timers: the ring sets none."""
 
-    loop: "SimpyLoop"
+    loop: SimpyLoop
 
     def send(self, to: NodeId, message: Message) -> None:
         trip = self.loop.environment.timeout(TRIP_NS, (to, self.id, message))

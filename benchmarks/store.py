@@ -147,7 +147,7 @@ def _failed_checks(output: str) -> str:
     try:
         verdicts = [item for run in msgspec.json.decode(output)["runs"] for item in run["verdicts"].items()]
         return "\n".join(f"{name}: {verdict['reason']}" for name, verdict in verdicts if verdict["valid"] is not True)
-    except (msgspec.DecodeError, KeyError, TypeError):
+    except msgspec.DecodeError, KeyError, TypeError:
         return ""
 
 

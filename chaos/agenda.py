@@ -37,7 +37,7 @@ class Ended(NamedTuple):
 class Done(NamedTuple):
     """Wait until all of these tasks have finished."""
 
-    tasks: "tuple[Task, ...]"
+    tasks: tuple[Task, ...]
 
 
 Wait: TypeAlias = At | Until | Ended | Done

@@ -46,16 +46,16 @@ class ClusterView:
         self._leading: Counter[NodeId] = Counter()  # how many groups each server leads
         self._services = {name: ClusterView(topology.only(name)) for name in topology.services} if several else {}
 
-    def of(self, service: str) -> "ClusterView":
+    def of(self, service: str) -> ClusterView:
         """The view of one service and its clients."""
         return self._services.get(service, self)
 
     @property
-    def roles(self) -> "ClusterView":
+    def roles(self) -> ClusterView:
         """The view in which a role without `of` is resolved: that of the service `roles_of`, or else this one."""
         return self.of(self._roles_of)
 
-    def within(self, servers: Iterable[NodeId]) -> "ClusterView":
+    def within(self, servers: Iterable[NodeId]) -> ClusterView:
         """A snapshot of the servers in one region or rack, for resolving a target."""
         view = copy.copy(self)
         view.members = tuple(sorted(set(self.servers).intersection(servers)))
@@ -160,7 +160,7 @@ class ClusterView:
             self.last[type(event.event).__name__] = event.event
             self.heard[node] = self.heard.get(node, 0) + 1
 
-    def _observe_in(self, group: "ClusterView", node: NodeId, event: Event, time_ns: int) -> None:
+    def _observe_in(self, group: ClusterView, node: NodeId, event: Event, time_ns: int) -> None:
         """Pass an event to a group's view. Totals are updated by the difference, because there may be many groups."""
         leader, sums = group.leader, (group.elections, group.changes, group.candidacies)
         group.observe(node, event, time_ns)

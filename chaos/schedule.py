@@ -56,17 +56,17 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how many times in a row the step runs
     max_affected: int | None = None  # servers that may be down together with those that this step hits
     allow_empty: bool = False  # whether it may have no target, or be refused; otherwise that is an error
-    sequence: tuple["Step", ...] = ()
-    together: tuple["Step", ...] = ()
+    sequence: tuple[Step, ...] = ()
+    together: tuple[Step, ...] = ()
     wait_ns: DurationNs | None = None  # do nothing for this long
     start_ns: DurationNs | None = None  # with every: the first injection; with random: none before this time
     end_ns: DurationNs | None = None  # with every or random: no injection at or after this time
     shortest_ns: int | None = None  # the lower end, if `for_ns` or `wait_ns` is the upper end of a range
     during: Literal["sync"] | DuringCall | None = None  # inject it only in a disk sync, or just before a system call
-    one_of: tuple["Step", ...] = ()  # one is drawn each time; a choice for the whole run is planned as a `sequence`
+    one_of: tuple[Step, ...] = ()  # one is drawn each time; a choice for the whole run is planned as a `sequence`
 
     @property
-    def children(self) -> tuple["Step", ...]:
+    def children(self) -> tuple[Step, ...]:
         """The steps of a block."""
         return (*self.sequence, *self.together, *self.one_of)
 

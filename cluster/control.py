@@ -72,7 +72,7 @@ class CallWait:
 class Control(ABC):
     """The fault primitives. A fault calls the concrete methods; a fabric implements the abstract ones."""
 
-    shell: "Shell"  # only in a run of real servers
+    shell: Shell  # only in a run of real servers
     has_containers = False  # whether its servers are real ones
     allows_empty = False  # whether the step that is being injected has `allow_empty`
     can_stop_starting = False  # whether a fault may take down a server that is still starting
@@ -194,7 +194,7 @@ class Control(ABC):
         self.stop_nodes(nodes)
         self.drains.forget(nodes)
 
-    def lose_power(self, nodes: tuple[NodeId, ...], cut: "PowerCut") -> Heal:
+    def lose_power(self, nodes: tuple[NodeId, ...], cut: PowerCut) -> Heal:
         """Crash nodes, and undo the unsynced writes of real servers too. Returns the function that restarts them."""
         if not (programs := tuple(filter(self._runs_program, nodes))):
             return self.crash(nodes)

@@ -152,7 +152,7 @@ class Progress(msgspec.Struct, frozen=True):
     overtime_ns: int = 0  # on Ray, how long it has gone on beyond its duration, as in its final phase
 
     @classmethod
-    def before_start(cls, duration_ns: int, boot: str) -> "Progress":
+    def before_start(cls, duration_ns: int, boot: str) -> Progress:
         """The progress of a run that waits for `boot`."""
         return cls(0, duration_ns, answered=0, failed=0, leader=None, faults=(), boot=boot)
 
@@ -233,7 +233,7 @@ def map_function(
     items: Iterable[Any],
     *,
     address: str | None,
-    files: "UserFiles | None" = None,
+    files: UserFiles | None = None,
     deadline_s: float | None = None,
 ) -> Iterator[tuple[int, Any]]:
     """Apply a function to items over Ray's workers; see `splitbrain.cluster.ray_fabric.tasks.map_tasks`."""

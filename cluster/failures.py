@@ -52,7 +52,7 @@ class ActorMistake(FabricError):
 class Livelock(Exception):
     """A run would never end; see `cluster/guard/step_limits.py`."""
 
-    def __init__(self, what: str, line: "UserLine | None" = None, last_steps: tuple[str, ...] = ()) -> None:
+    def __init__(self, what: str, line: UserLine | None = None, last_steps: tuple[str, ...] = ()) -> None:
         super().__init__(what, line, last_steps)
         self.line, self.last_steps = line, last_steps
 
@@ -63,4 +63,4 @@ class Livelock(Exception):
 class NodeFailed(Exception):
     """A node's code raised an exception, which ended the run. The message has the error, node, time and location."""
 
-    shared: "tuple[SharedState, ...]" = ()  # as in `FabricResult`
+    shared: tuple[SharedState, ...] = ()  # as in `FabricResult`

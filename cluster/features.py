@@ -101,7 +101,7 @@ def _real_servers(*faults: str, **settings: Any) -> Iterator[str]:
 def _built_in(system: str, **settings: Any) -> Feature:
     """The feature of a built-in real server."""
 
-    def server() -> tuple[type["RealServer"], "RealSettings"]:
+    def server() -> tuple[type[RealServer], RealSettings]:
         from splitbrain.actors.systems import SYSTEMS
 
         kind: Any = SYSTEMS[system]
@@ -124,7 +124,7 @@ class _Version(NamedTuple):
     error: str | None = None
 
 
-def _server_version(kind: type["RealServer"], settings: "RealSettings") -> _Version:
+def _server_version(kind: type[RealServer], settings: RealSettings) -> _Version:
     """The first version number that its version command prints, or why that fails."""
     from splitbrain.cluster.processes.environment import inherited
     from splitbrain.cluster.processes.preflight import search_path

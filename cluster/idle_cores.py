@@ -46,5 +46,5 @@ def _core_times_without_proc() -> list[_CoreTimes]:
         import psutil  # lazy: on Linux it is no dependency
 
         return [_CoreTimes(core.idle, sum(core)) for core in psutil.cpu_times(percpu=True)]
-    except (ImportError, OSError):
+    except ImportError, OSError:
         return []

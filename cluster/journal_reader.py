@@ -105,7 +105,7 @@ def _value_sizes(file: _GrowingFile) -> Iterator[int]:
     while True:
         try:
             values.skip()
-        except (msgpack.OutOfData, msgpack.FormatError, msgpack.StackError, ValueError):
+        except msgpack.OutOfData, msgpack.FormatError, msgpack.StackError, ValueError:
             return
         begin, end = end, values.tell()
         yield end - begin

@@ -36,7 +36,7 @@ class Topology(msgspec.Struct, frozen=True):
     @classmethod
     def of(
         cls, services: Mapping[str, Sequence[str]], clients: Sequence[tuple[str, str]] = (), *, first_number: int = 1
-    ) -> "Topology":
+    ) -> Topology:
         """Make a topology of services that call one another.
 
         Args:
@@ -51,7 +51,7 @@ class Topology(msgspec.Struct, frozen=True):
         called = tuple(service for _, service in clients)
         return cls((*regions, *(region for region, _ in clients)), len(regions), ids, called, first_number=first_number)
 
-    def only(self, service: str) -> "Topology":
+    def only(self, service: str) -> Topology:
         """The same topology, with `servers` restricted to one service."""
         return msgspec.structs.replace(self, focus=service)
 

@@ -115,7 +115,7 @@ def text_in(path: str) -> str | None:
     """The current text of a file; None if it is missing or unreadable."""
     try:
         return Path(path).read_text("utf-8") if Path(path).is_file() else None
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 
@@ -156,7 +156,7 @@ def is_current(source: Source) -> bool:
     """Whether this is the text that `load_class` would load now."""
     try:
         return source.text == _text_at(Path(source.path))
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return False
 
 

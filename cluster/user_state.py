@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 FIRST_SAMPLES = 16  # of a run; after these, only one in as many is taken
 _LOCK = threading.RLock()
-_in_effect: list["RunState"] = []  # those that are running, or whose changes are not undone yet; the latest last
+_in_effect: list[RunState] = []  # those that are running, or whose changes are not undone yet; the latest last
 
 
 class Change(NamedTuple):
@@ -114,7 +114,7 @@ class RunState:
             if place.get(key) is not first:
                 self._sampled[name_of(place, key)] = None
 
-    def make_private(self, names: Iterable[str]) -> "PrivateState | None":
+    def make_private(self, names: Iterable[str]) -> PrivateState | None:
         """The state with these names, for copies of it. The run must have begun. None if it has no user's code."""
         if self._private is None and self._found is not None:
             from splitbrain.cluster.guard.private_state import PrivateState  # lazy: few runs have private state
@@ -148,7 +148,7 @@ class RunState:
             self._found, self._contents, self._module_count = found, contents, len(sys.modules)
             self._counts = {id(one): repr(one) for one in found.counts}
 
-    def _conflicts_with(self, other: "RunState", found: Places) -> bool:
+    def _conflicts_with(self, other: RunState, found: Places) -> bool:
         if other._depth:  # its code is running, as in another thread
             return False
         if self._is_check:
@@ -206,7 +206,7 @@ def changes_kept() -> Iterator[None]:
                     pass
 
 
-def count_of(text: str) -> "count[int] | None":
+def count_of(text: str) -> count[int] | None:
     """A new `itertools.count` with this repr; None unless it counts in whole numbers."""
     match = re.fullmatch(r"count\((-?\d+)(?:, (-?\d+))?\)", text)
     return match and count(int(match[1]), int(match[2] or 1))

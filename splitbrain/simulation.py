@@ -46,7 +46,7 @@ def simulate(
     store: str | Path = "runs",
     current_code: bool = False,
     scenario: str | None = None,
-) -> "Simulation":
+) -> Simulation:
     """Start one run of an experiment on the simulator, and stop at time 0, with all nodes started.
 
     The arguments are those of `run`. They must leave one run: `variant` chooses among variants, `seed` among repeats,
@@ -318,7 +318,7 @@ class Simulation:
             with run.code.running():
                 run.simulator.release()
 
-    def __enter__(self) -> "Simulation":
+    def __enter__(self) -> Simulation:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -122,7 +122,7 @@ class Gossip(Actor):
         """A node that knows no rumour has no value."""
         assert self.version != NOTHING or self.value is None
 
-    def check_with_peers(self, peers: Mapping[NodeId, "Gossip"]) -> None:
+    def check_with_peers(self, peers: Mapping[NodeId, Gossip]) -> None:
         """Versions must be unique: of two rumours with one version, neither would replace the other."""
         same = (peer for peer in peers.values() if peer.version == self.version)
         assert all(peer.value == self.value for peer in same), "a version names one rumour"

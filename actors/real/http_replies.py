@@ -84,7 +84,7 @@ def role_in(reply: HttpReply, template: Mapping[str, Any]) -> ReportedRole:
         path = template.get(key, "")
         try:
             return str(_value_at(document, path, ""))
-        except (KeyError, NoValue):
+        except KeyError, NoValue:
             raise ValueError(f"`{key}: {path}` of `role` selects no value in {quoted}") from None
 
     def number_at(key: str) -> int:

@@ -29,10 +29,10 @@ class AddWinsSet(Dotted, frozen=True):
         wanted = order(element)
         return [dot for dot, other in self.there if order(other) == wanted]
 
-    def add(self, at: Stamp, element: Value) -> "AddWinsSet":
+    def add(self, at: Stamp, element: Value) -> AddWinsSet:
         """Add an element. One event is enough, so this one replaces the element's earlier adds."""
         return self.replaced(at.node, self.adds_of(element), element)
 
-    def remove(self, at: Stamp, element: Value) -> "AddWinsSet":
+    def remove(self, at: Stamp, element: Value) -> AddWinsSet:
         """Remove the known adds of an element."""
         return self.replaced(at.node, self.adds_of(element))

@@ -30,7 +30,7 @@ class Counter(Message, frozen=True):
         """How many replicas have counted."""
         return len(self.rows)
 
-    def join(self, other: "Counter") -> "Counter":
+    def join(self, other: Counter) -> Counter:
         """Merge two counters."""
         rows = {replica: (added, subtracted) for replica, added, subtracted in self.rows}
         for replica, added, subtracted in other.rows:
@@ -38,7 +38,7 @@ class Counter(Message, frozen=True):
             rows[replica] = max(mine[0], added), max(mine[1], subtracted)
         return Counter(tuple((replica, *rows[replica]) for replica in sorted(rows)))
 
-    def add(self, at: Stamp, amount: Value) -> "Counter":
+    def add(self, at: Stamp, amount: Value) -> Counter:
         """The delta that adds `amount`, which may be negative. Raises ValueError if it is not an integer."""
         if type(amount) is not int:
             raise ValueError(f"a counter counts whole numbers, and not {amount!r}")

@@ -22,10 +22,10 @@ class LastWriter(Message, frozen=True):
         """Always 1: the stamp of the last write."""
         return 1
 
-    def join(self, other: "LastWriter") -> "LastWriter":
+    def join(self, other: LastWriter) -> LastWriter:
         """The register with the later stamp."""
         return self if self.stamp >= other.stamp else other
 
-    def write(self, at: Stamp, value: Value) -> "LastWriter":
+    def write(self, at: Stamp, value: Value) -> LastWriter:
         """Write a value. It is lost at once if its stamp is older than the stored one."""
         return LastWriter(at, value)

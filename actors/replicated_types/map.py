@@ -40,7 +40,7 @@ class Map(Dotted, frozen=True):
         items = tuple((dot, item) for dot, *entry, item in self.things() if entry == [name, kind])
         return PARTS[kind](items, self.known)
 
-    def change(self, at: Stamp, given: Value) -> "Map":
+    def change(self, at: Stamp, given: Value) -> Map:
         """Change the value under a name: (name, type, operation, its value). Raises ValueError."""
         if not isinstance(given, tuple) or len(given) != 4:
             raise ValueError(f"a change in a map is (name, type, operation, value), and not {given!r}")
@@ -54,7 +54,7 @@ class Map(Dotted, frozen=True):
         items = tuple((dot, (name, kind, item)) for dot, item in part.there)
         return Map(items, with_events(NOTHING_SEEN, events))
 
-    def remove(self, at: Stamp, name: Value) -> "Map":
+    def remove(self, at: Stamp, name: Value) -> Map:
         """Remove all known items under a name."""
         return self.replaced(at.node, [dot for dot, other, *_ in self.things() if order(other) == order(name)])
 

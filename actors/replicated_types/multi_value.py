@@ -31,10 +31,10 @@ class MultiValue(Dotted, frozen=True):
         """All siblings; one value if there were no concurrent writes."""
         return tuple(value for _, value in self.siblings)
 
-    def write(self, at: Stamp, value: Value) -> "MultiValue":
+    def write(self, at: Stamp, value: Value) -> MultiValue:
         """Write a value that replaces all siblings."""
         return self.write_over(at, (dot for dot, _ in self.there), value)
 
-    def write_over(self, at: Stamp, old: Iterable[Dot], *values: Value) -> "MultiValue":
+    def write_over(self, at: Stamp, old: Iterable[Dot], *values: Value) -> MultiValue:
         """Write values that replace some siblings."""
         return self.replaced(at.node, old, *((at, value) for value in values))

@@ -31,10 +31,10 @@ class RemoveWinsSet(Dotted, frozen=True):
         pairs: Any = self.there
         return [dot for dot, (other, _) in pairs if order(other) == order(element)]
 
-    def add(self, at: Stamp, element: Value) -> "RemoveWinsSet":
+    def add(self, at: Stamp, element: Value) -> RemoveWinsSet:
         """Add an element, replacing its known adds and removes."""
         return self.replaced(at.node, self.events_of(element), (element, True))
 
-    def remove(self, at: Stamp, element: Value) -> "RemoveWinsSet":
+    def remove(self, at: Stamp, element: Value) -> RemoveWinsSet:
         """Remove an element; this also cancels concurrent adds."""
         return self.replaced(at.node, self.events_of(element), (element, False))

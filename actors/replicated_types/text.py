@@ -43,7 +43,7 @@ class Text(Message, frozen=True):
         """How many letters were ever typed."""
         return len(self.letters)
 
-    def join(self, other: "Text") -> "Text":
+    def join(self, other: Text) -> Text:
         """All letters of both; a letter that either has removed is removed."""
         letters = {letter.dot: letter for letter in self.letters}
         for letter in other.letters:
@@ -68,7 +68,7 @@ class Text(Message, frozen=True):
                 stack += [letter, *reversed(children[letter.dot, False])]
         return ordered
 
-    def insert(self, at: Stamp, given: Value) -> "Text":
+    def insert(self, at: Stamp, given: Value) -> Text:
         """Insert a text, given as (index, text); an index beyond the end appends. Raises ValueError."""
         if not isinstance(given, tuple) or len(given) != 2:
             raise ValueError(f"an insert takes (place, text), and not {given!r}")
@@ -87,7 +87,7 @@ class Text(Message, frozen=True):
             beside, right = typed[-1].dot, True
         return Text(tuple(typed))
 
-    def remove(self, at: Stamp, place: Value) -> "Text":
+    def remove(self, at: Stamp, place: Value) -> Text:
         """Remove the letter at this index, counted from 0, if there is one."""
         visible = [letter for letter in self.in_order() if letter.text is not None]
         if type(place) is not int or not 0 <= place < len(visible):

@@ -102,7 +102,7 @@ class ReplicatedService(Service):
 
     settings_type = ReplicatedSettings
     records_type: ClassVar[type[Records]]
-    replica_type: ClassVar["type[Replica]"]
+    replica_type: ClassVar[type[Replica]]
     is_shared = False  # whether there are several servers
 
     @classmethod
@@ -215,13 +215,13 @@ class LeadersNode(InnerNode):
             self.raft.post(to, message)
 
 
-def _raft_timer(name: str, replica: "Replica") -> None:
+def _raft_timer(name: str, replica: Replica) -> None:
     """Fire a timer of Raft."""
     replica.raft.timers[name](replica.raft)
     replica.look()
 
 
-def _service_timer(name: str, replica: "Replica") -> None:
+def _service_timer(name: str, replica: Replica) -> None:
     """Fire a timer of the service, if it still runs here."""
     if replica.service is not None:
         replica.service.timers[name](replica.service)

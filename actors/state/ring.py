@@ -50,7 +50,7 @@ class Layout(msgspec.Struct, frozen=True):
     by_region: tuple[tuple[str, int], ...] = ()  # (region, its replicas), which add up to N; (): anywhere
     seats: tuple[int, int] | None = None  # the first and last seat whose tokens end the partitions; None: equal ones
 
-    def scaled_to(self, nodes: Sequence[NodeId]) -> "Layout":
+    def scaled_to(self, nodes: Sequence[NodeId]) -> Layout:
         """This layout with a partition for each token of these consecutive nodes."""
         seats = (nodes[0], nodes[-1]) if self.partitioner == "ring" else None
         return msgspec.structs.replace(self, partitions=len(nodes) * self.tokens, seats=seats)

@@ -51,7 +51,7 @@ class DottedSiblings(Message, frozen=True):
                     last = n
         return last
 
-    def sync(self, other: "DottedSiblings") -> "DottedSiblings":
+    def sync(self, other: DottedSiblings) -> DottedSiblings:
         """All versions but those in the past of another one (§5.1).
 
         A version that both have is concurrent with all others, so only the differing ones are compared.

@@ -61,7 +61,7 @@ class DottedSet(Message, frozen=True):
         ahead = (n for other, n in self.ahead if other == actor)
         return max(counter(self.join().vector, actor), *ahead, 0)
 
-    def sync(self, other: "DottedSet") -> "DottedSet":
+    def sync(self, other: DottedSet) -> DottedSet:
         """Merge two sets; siblings are those that both have, or that one has and the other doesn't cover."""
         if self == other:
             return self

@@ -32,7 +32,7 @@ class LastWrite(Message, frozen=True):
     def known(self, _: int) -> int:
         return 0
 
-    def sync(self, other: "LastWrite") -> "LastWrite":
+    def sync(self, other: LastWrite) -> LastWrite:
         """The later of two writes; `rank` breaks ties."""
         if self.content is None or other.content is None:
             return self if other.content is None else other

@@ -27,7 +27,7 @@ class MergedVector(Message, frozen=True):
     def known(self, actor: ActorId) -> int:
         return counter(self.vector, actor)
 
-    def sync(self, other: "MergedVector") -> "MergedVector":
+    def sync(self, other: MergedVector) -> MergedVector:
         """The later of two clocks; if neither is later, the siblings of both.
 
         The order of merges decides which replaced values remain, so equal vectors may come with different siblings.

@@ -80,13 +80,13 @@ class Context(Message, frozen=True):
         counters, dots = dict(self.vector), self.dots
         return {dot for dot in events if counters.get(dot[0], 0) >= dot[1] or dot in dots}
 
-    def plus(self, dot: Dot) -> "Context":
+    def plus(self, dot: Dot) -> Context:
         """This context with one more event."""
         if not self.dots and dot[1] == counter(self.vector, dot[0]) + 1:
             return Context(raised(self.vector, dot))  # the most frequent case by far, with a tenth of the work
         return self if self.covers(dot) else _compact(dict(self.vector), [*self.dots, dot])
 
-    def join(self, other: "Context") -> "Context":
+    def join(self, other: Context) -> Context:
         """All events of both contexts."""
         if self == other:
             return self

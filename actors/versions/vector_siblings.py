@@ -42,7 +42,7 @@ class VectorSiblings(Message, frozen=True):
     def known(self, actor: ActorId) -> int:
         return max((counter(version.vector, actor) for version in self.versions), default=0)
 
-    def sync(self, other: "VectorSiblings") -> "VectorSiblings":
+    def sync(self, other: VectorSiblings) -> VectorSiblings:
         """All versions but those that another one descends from."""
         if self == other:
             return self

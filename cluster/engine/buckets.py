@@ -20,18 +20,18 @@ class Buckets:
         shift = time_ns.bit_length() - self._bits
         self._counts[0 if time_ns < 0 else time_ns if shift <= 0 else time_ns >> shift << shift] += count
 
-    def merge(self, other: "Buckets") -> None:
+    def merge(self, other: Buckets) -> None:
         """Add the counts of another histogram with the same number of bits."""
         assert self._bits == other._bits
         self._counts.update(other._counts)
 
-    def copy(self) -> "Buckets":
+    def copy(self) -> Buckets:
         """An independent histogram with the same counts."""
         other = Buckets(self._bits)
         other._counts.update(self._counts)
         return other
 
-    def since(self, earlier: "Buckets") -> "Buckets":
+    def since(self, earlier: Buckets) -> Buckets:
         """A histogram of the times counted since `earlier` was copied from this one."""
         other = Buckets(self._bits)
         other._counts.update({bucket: count - earlier._counts[bucket] for bucket, count in self._counts.items()})

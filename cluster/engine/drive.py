@@ -49,11 +49,11 @@ class World(Protocol):
 
     def push_timer(self, due_ns: int, node: NodeId, name: str) -> None: ...
 
-    def start_sync(self, node: "DrivenNode") -> None: ...
+    def start_sync(self, node: DrivenNode) -> None: ...
 
-    def start_ailing_sync(self, node: "DrivenNode") -> None: ...
+    def start_ailing_sync(self, node: DrivenNode) -> None: ...
 
-    def release(self, node: "DrivenNode", effects: list[Effect]) -> None:
+    def release(self, node: DrivenNode, effects: list[Effect]) -> None:
         """Send messages and publish events, in order."""
 
 
@@ -68,13 +68,13 @@ class DetachedWorld:
     def push_timer(self, due_ns: int, node: NodeId, name: str) -> None:
         """A crashed node has no timers."""
 
-    def start_sync(self, node: "DrivenNode") -> None:
+    def start_sync(self, node: DrivenNode) -> None:
         """A crashed node syncs nothing."""
 
-    def start_ailing_sync(self, node: "DrivenNode") -> None:
+    def start_ailing_sync(self, node: DrivenNode) -> None:
         """A crashed node syncs nothing."""
 
-    def release(self, node: "DrivenNode", effects: list[Effect]) -> None:
+    def release(self, node: DrivenNode, effects: list[Effect]) -> None:
         """A crashed node sends and emits nothing."""
 
 

@@ -22,7 +22,7 @@ def type_of(message: Message) -> str:
 class InFlight:
     """The messages on the links of a loop, as entries of its heap."""
 
-    def __init__(self, loop: "Loop") -> None:
+    def __init__(self, loop: Loop) -> None:
         self._loop = loop
         self._held: set[int] = set()
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 class Refuser:
     """Sends the refusals and resets of a loop's nodes."""
 
-    def __init__(self, loop: "Loop") -> None:
+    def __init__(self, loop: Loop) -> None:
         self._loop = loop
         self._topology = loop.setup.topology
         self._killed: set[NodeId] = set()

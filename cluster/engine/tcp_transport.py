@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 class TcpTransport:
     """Connects `TcpConnection`s to a loop's heap, message counts and recorder."""
 
-    def __init__(self, loop: "Loop", timeout_ns: int) -> None:
+    def __init__(self, loop: Loop, timeout_ns: int) -> None:
         self._loop = loop
         self._timeout_ns = timeout_ns
         self._connections: dict[tuple[NodeId, NodeId], TcpConnection] = {}

@@ -48,7 +48,7 @@ class Rule:
     is_suspicious = False  # it may be happening now
     needs_every_bulk = False
 
-    def __init__(self, loop: "SimLoop", share: float) -> None:
+    def __init__(self, loop: SimLoop, share: float) -> None:
         self._loop, self._share = loop, share
         setup = loop.setup
         self._servers = setup.topology.server_count
@@ -173,7 +173,7 @@ class Flood(Rule):
     growth_steps = 1024  # it gains one in so many steps, at least
     _is_growing = False
 
-    def __init__(self, loop: "SimLoop", share: float) -> None:
+    def __init__(self, loop: SimLoop, share: float) -> None:
         super().__init__(loop, share)
         setup = loop.setup
         is_few = setup.topology.server_count <= BULK  # so that counting their mailboxes costs next to nothing
@@ -272,7 +272,7 @@ def _content(due: Due) -> object:
     return node, sender, repr(what)
 
 
-def _timers_with_values(loop: "SimLoop", node: int | None) -> Collection[str]:
+def _timers_with_values(loop: SimLoop, node: int | None) -> Collection[str]:
     """The keys of those that are pending."""
     timers = loop.nodes[node].timers if node in loop.nodes else None
     return timers.values if isinstance(timers, Timers) else ()
@@ -281,7 +281,7 @@ def _timers_with_values(loop: "SimLoop", node: int | None) -> Collection[str]:
 class StepLimits:
     """The rules of one run. Its loop calls `look` at the end of bulk `next_bulk`, or once its heap has `next_size`."""
 
-    def __init__(self, loop: "SimLoop", share: float = 1) -> None:
+    def __init__(self, loop: SimLoop, share: float = 1) -> None:
         """Args:
         share: of each limit that applies. Less than 1 gives a quick guess, for shrinking.
         """

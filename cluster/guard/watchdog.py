@@ -69,7 +69,7 @@ class Watchdog:
         self._is_left = threading.Event()
         self._thread = threading.Thread(target=self._watch, name="watchdog", daemon=True)
 
-    def __enter__(self) -> "Watchdog":
+    def __enter__(self) -> Watchdog:
         self._key = thread_key()
         self._callers = {frame for frame, _ in walk_stack(sys._getframe(1))}
         self._outer = WATCHDOGS.get(self._key)

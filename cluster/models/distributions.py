@@ -33,7 +33,7 @@ class Distribution(msgspec.Struct, frozen=True, omit_defaults=True):
     sigma: float = 0.0  # lognormal: the standard deviation of the natural logarithm
     alpha: float = 0.0  # pareto: the tail index; its scale is `min_ns`
     percentiles: tuple[tuple[float, int], ...] = ()  # (percent, time in ns), ascending; at least two
-    parts: tuple["Distribution", ...] = ()  # mixture, sum
+    parts: tuple[Distribution, ...] = ()  # mixture, sum
     share: float = 1.0  # of a part of a mixture
     min_ns: int = 0
     max_ns: int = LONGEST_NS
@@ -55,7 +55,7 @@ class Distribution(msgspec.Struct, frozen=True, omit_defaults=True):
         """Whether Maelstrom has this distribution; see `delays_ns`."""
         return self.shape in get_args(Shape) and not self.is_range and self == Distribution(self.shape, self.mean_ns)
 
-    def scaled(self, factor: float) -> "Distribution":
+    def scaled(self, factor: float) -> Distribution:
         """This distribution with all its times multiplied, and rounded to three digits."""
 
         def scale(time_ns: int) -> int:
@@ -179,7 +179,7 @@ def _knots(distribution: Distribution) -> tuple[list[float], list[float]]:
 
 
 @cache
-def delays_ns(distribution: Distribution, count: int) -> "array[int]":
+def delays_ns(distribution: Distribution, count: int) -> array[int]:
     """Evenly spaced quantiles of Maelstrom's delays, in whole ms. Callers share the array: don't change it."""
     mean_ns = distribution.mean_ns or 0
     mean_ms = Decimal(mean_ns) / MS  # a float's logarithm differs by machine in its last bit

@@ -73,7 +73,7 @@ class Profile(msgspec.Struct, frozen=True, kw_only=True):
             return self.rtt_ms[region][target_region]
         return self.inside_ms(region) if source == target else max(self.inside_ms(region), BETWEEN_ZONES_RTT_MS)
 
-    def trip(self, source: str, target: str, inside_region_rtt_ns: int | None = None) -> "Trip":
+    def trip(self, source: str, target: str, inside_region_rtt_ns: int | None = None) -> Trip:
         """The distribution of one-way trips between two regions or zones. Raises as `round_trip_ms`."""
         rtt_ns = round(self.round_trip_ms(source, target) * 1e6)
         if self.region_of(source) == self.region_of(target):
@@ -112,13 +112,13 @@ class Trip(msgspec.Struct, frozen=True, kw_only=True):
         """4,096 delays in ns; a uniform draw from them has this distribution, without the spikes."""
         return _delays(self.base_ns, self.scale_ns)
 
-    def packed_table(self) -> "array[int]":
+    def packed_table(self) -> array[int]:
         """`table` as a compact array, which stays in the processor's cache. Equal trips share it: don't change it."""
         return _packed_delays(self.base_ns, self.scale_ns)
 
 
 @cache
-def _packed_delays(base_ns: int, scale_ns: int) -> "array[int]":
+def _packed_delays(base_ns: int, scale_ns: int) -> array[int]:
     return array("q", _delays(base_ns, scale_ns))
 
 

@@ -27,7 +27,7 @@ class Passage(NamedTuple):
 class LinkImpairments:
     """The rules on one link, combined, with their state between messages."""
 
-    def __init__(self, rules: Iterable[LinkRule], before: "LinkImpairments | None") -> None:
+    def __init__(self, rules: Iterable[LinkRule], before: LinkImpairments | None) -> None:
         active = list(rules)
         self.drawn_delay = added(rule.drawn_delay for rule in active if rule.drawn_delay)
         self.jitter_ns = sum(rule.jitter_ns for rule in active)

@@ -96,7 +96,7 @@ class Link:
         plain = not (self.loss or self.duplicate or self.delay_ns or self.impairments)
         self.plain_below = min(self.trip.spikes_from, _LARGEST_DRAW) if plain else 0
 
-    def refill(self) -> "array[int]":
+    def refill(self) -> array[int]:
         """Refill the empty `draws` with the next block of this link's stream: a hash of (seed, link, block number)."""
         number = self._blocks
         self._blocks += 1

@@ -19,7 +19,7 @@ def is_exiting(container: int, process: int) -> bool:
     table = Path(f"/proc/{container}/root/proc")
     try:
         stat = (table / str(process) / "stat").read_bytes()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return not (table / "self").exists()  # else the machine has refused the container a /proc of its own
     except PermissionError:
         return False

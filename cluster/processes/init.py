@@ -61,7 +61,7 @@ class ContainerSpec(NamedTuple):
     tracks_writes: bool = False  # whether the node may have failed blocks, which only a write makes dirty again
     names: str | None = None  # the mode of the disk's names
     disk_size: int = 0  # in bytes; 0: no limit
-    image: "NodeImage | None" = None  # in which the commands of `run` start
+    image: NodeImage | None = None  # in which the commands of `run` start
 
 
 class Signal(NamedTuple):
@@ -256,7 +256,7 @@ def _run_folder(spec: ContainerSpec) -> Path:
     return folder
 
 
-def _prepare_for_image(spec: ContainerSpec, image: "NodeImage") -> None:
+def _prepare_for_image(spec: ContainerSpec, image: NodeImage) -> None:
     """Give the container the fixed paths and the rights that it has in virtual time."""
     os.makedirs(FIXED, exist_ok=True)
     namespaces.mount("tmpfs", FIXED, "tmpfs")

@@ -57,7 +57,7 @@ class OutsideWrites:
         report: Callable[[str], None],
         *,
         watches_names: bool,
-        image: "NodeImage | None" = None,
+        image: NodeImage | None = None,
         report_refused: Callable[[str], None] = lambda _: None,
     ) -> None:
         """`is_private` accepts the paths in the node's own /tmp and the like. `shared` has those that it may change.

@@ -60,7 +60,7 @@ def why_unavailable() -> str | None:
         return MISSING
     try:
         _exporting(library.read_bytes(), ())
-    except (OSError, struct.error, StopIteration, ValueError, IndexError):
+    except OSError, struct.error, StopIteration, ValueError, IndexError:
         return f"{library} is no readable 64-bit library; reinstall libfaketime"
     return None
 
@@ -139,7 +139,7 @@ def _why_unreached(process: Path) -> str | None:
         with (process / "exe").open("rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as content:
             if content.find(GO_MARKER) >= 0:
                 return f"{program} is written in Go, and reads the clock without libc"
-    except (FileNotFoundError, ProcessLookupError):  # it has exited
+    except FileNotFoundError, ProcessLookupError:  # it has exited
         return None
     except PermissionError:
         return f"process {process.name} can't be inspected"

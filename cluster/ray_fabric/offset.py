@@ -34,7 +34,7 @@ class ClockServer:
 
     def __init__(
         self,
-        context: "zmq.Context[zmq.Socket[bytes]]",
+        context: zmq.Context[zmq.Socket[bytes]],
         keys: Keys,
         ip: str,
         clock: Clock,
@@ -69,7 +69,7 @@ class ClockServer:
 class ClockProbe:
     """Pings one host's clock."""
 
-    def __init__(self, context: "zmq.Context[zmq.Socket[bytes]]", keys: Keys, address: str) -> None:
+    def __init__(self, context: zmq.Context[zmq.Socket[bytes]], keys: Keys, address: str) -> None:
         self.socket = new_socket(context, zmq.REQ)
         self.socket.setsockopt(zmq.RCVTIMEO, PATIENCE_MS)
         connect(self.socket, keys, address)

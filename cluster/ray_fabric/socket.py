@@ -46,7 +46,7 @@ def new_keys() -> Keys:
     return Keys(*zmq.curve_keypair())
 
 
-def new_socket(context: "zmq.Context[zmq.Socket[bytes]]", kind: int) -> "zmq.Socket[bytes]":
+def new_socket(context: zmq.Context[zmq.Socket[bytes]], kind: int) -> zmq.Socket[bytes]:
     """A socket that drops what is unsent when it is closed. Its context takes more than the default 1,023 sockets."""
     context.set(zmq.MAX_SOCKETS, int(context.get(zmq.SOCKET_LIMIT)))  # it counts when the first socket is made
     socket = context.socket(kind)
@@ -70,7 +70,7 @@ def allow_connections(hosts: int) -> None:
 class Inbox:
     """A socket that receives frames from many hosts."""
 
-    def __init__(self, context: "zmq.Context[zmq.Socket[bytes]]", keys: Keys, ip: str = LOOPBACK) -> None:
+    def __init__(self, context: zmq.Context[zmq.Socket[bytes]], keys: Keys, ip: str = LOOPBACK) -> None:
         self._socket = new_socket(context, zmq.PULL)
         self._socket.setsockopt(zmq.RCVHWM, 0)
         self._socket.setsockopt(zmq.MAXMSGSIZE, MAX_FRAME_BYTES)
@@ -95,7 +95,7 @@ class Inbox:
         self._socket.close()
 
 
-def listen(socket: "zmq.Socket[bytes]", ip: str) -> str:
+def listen(socket: zmq.Socket[bytes], ip: str) -> str:
     """Bind a socket so that hosts that can reach `ip` can connect. Returns the socket's address.
 
     Hosts on one machine use a Unix socket in Linux's abstract namespace, which no other machine can reach and which
@@ -108,7 +108,7 @@ def listen(socket: "zmq.Socket[bytes]", ip: str) -> str:
     return listen_on_tcp(socket, ip)
 
 
-def listen_on_tcp(socket: "zmq.Socket[bytes]", ip: str) -> str:
+def listen_on_tcp(socket: zmq.Socket[bytes], ip: str) -> str:
     """Bind a socket to a free port of an IPv4 or IPv6 address. Returns the socket's address."""
     is_ipv6 = ":" in ip
     socket.setsockopt(zmq.IPV6, is_ipv6)
@@ -116,7 +116,7 @@ def listen_on_tcp(socket: "zmq.Socket[bytes]", ip: str) -> str:
     return f"{interface}:{socket.bind_to_random_port(interface)}"
 
 
-def connect(socket: "zmq.Socket[bytes]", keys: Keys, address: str) -> None:
+def connect(socket: zmq.Socket[bytes], keys: Keys, address: str) -> None:
     """Connect a socket to one that listens with the run's keys."""
     socket.setsockopt(zmq.IPV6, address.startswith("tcp://["))  # if always on, IPv4 would use IPv6 sockets
     socket.curve_serverkey = keys.public
@@ -127,7 +127,7 @@ def connect(socket: "zmq.Socket[bytes]", keys: Keys, address: str) -> None:
 class Outbox:
     """A socket that sends frames to one inbox; what can't be sent is dropped, as a network would."""
 
-    def __init__(self, context: "zmq.Context[zmq.Socket[bytes]]", keys: Keys, address: str) -> None:
+    def __init__(self, context: zmq.Context[zmq.Socket[bytes]], keys: Keys, address: str) -> None:
         self._socket = new_socket(context, zmq.PUSH)
         self._socket.setsockopt(zmq.SNDHWM, 0)
         connect(self._socket, keys, address)

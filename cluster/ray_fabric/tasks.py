@@ -187,7 +187,7 @@ def _result(reference: Any) -> Any | Exception:
         return ray.get(reference)
     except ray.exceptions.RayTaskError as error:
         return error.cause if isinstance(error.cause, Exception) else FabricError(last_line(error))
-    except (ray.exceptions.WorkerCrashedError, ray.exceptions.NodeDiedError):
+    except ray.exceptions.WorkerCrashedError, ray.exceptions.NodeDiedError:
         return FabricError(
             f"its process died in each of {RETRIES + 1} attempts; run it without --address, or see Ray's logs for why"
         )

@@ -25,19 +25,19 @@ def function_in(name: str) -> str:
 class CallNames:
     """An index of a growing list of messages, which is updated when it is used."""
 
-    def __init__(self, sent: list["Sent"]) -> None:
+    def __init__(self, sent: list[Sent]) -> None:
         self._sent = sent
         self._functions: dict[tuple[NodeId, int, int], str] = {}  # by caller, process and serial
         self._counts = Counter[tuple[NodeId, NodeId, str]]()  # by receiver, sender and name
         self._deliveries: dict[OrderStep, OrderStep] = {}  # by type -> by function
         self._messages: dict[OrderStep, Sent] = {}  # by the latter
 
-    def find(self, step: OrderStep) -> "Sent | None":
+    def find(self, step: OrderStep) -> Sent | None:
         """The message that a step names by its function; None if it has not been sent."""
         self._update()
         return self._messages.get(OrderStep("deliver", step.node, step.sender, step.name, step.nth))
 
-    def delivery(self, sent: "Sent") -> OrderStep:
+    def delivery(self, sent: Sent) -> OrderStep:
         """The step that delivers a message: by its function if it has one, else by its type."""
         self._update()
         return self._deliveries[sent.delivery]
@@ -52,7 +52,7 @@ class CallNames:
                 self._messages[step] = sent
             self._deliveries[sent.delivery] = step
 
-    def _name(self, sent: "Sent") -> str | None:
+    def _name(self, sent: Sent) -> str | None:
         """None for other messages, and for the answer to a call that had arrived before the order began."""
         message, step = sent.message, sent.delivery
         if isinstance(message, Request):

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 class SimControl(Control):
     """Applies faults to a simulator's loop."""
 
-    def __init__(self, loop: "SimLoop") -> None:
+    def __init__(self, loop: SimLoop) -> None:
         super().__init__(loop.setup.topology, loop.setup.density)
         self._loop = loop
 
@@ -25,7 +25,7 @@ class SimControl(Control):
         return self._loop.now_ns
 
     @property
-    def in_flight(self) -> "InFlight":
+    def in_flight(self) -> InFlight:
         from splitbrain.cluster.engine.in_flight import InFlight  # lazy: few runs have a fault on a single message
 
         if self._loop.in_flight is None:
@@ -80,7 +80,7 @@ class SimControl(Control):
             self._loop.hand(node, message)
 
 
-def control_of(loop: "SimLoop") -> SimControl:
+def control_of(loop: SimLoop) -> SimControl:
     """The control for the faults of a loop's run."""
     if loop.virtual_cluster is None:
         return SimControl(loop)

@@ -99,7 +99,7 @@ def _is_immutable(value: Any) -> bool:
         return isinstance(value, (type, Enum))
     try:
         hash(value)
-    except (TypeError, RecursionError):
+    except TypeError, RecursionError:
         return False
     return True
 

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 PATIENCE_S = 3.0  # after this a second interrupt, or a watchdog, doesn't wait for the step's end
-WATCHDOGS: "dict[tuple[int, int], Watchdog]" = {}  # by `thread_key`
+WATCHDOGS: dict[tuple[int, int], Watchdog] = {}  # by `thread_key`
 
 
 def thread_key() -> tuple[int, int]:
@@ -58,7 +58,7 @@ class Interrupts:
             number, self._noted = self._noted[0], None
             signal.raise_signal(number)
 
-    def __enter__(self) -> "Interrupts":
+    def __enter__(self) -> Interrupts:
         if threading.current_thread() is threading.main_thread():
             for number in SIGNALS:
                 if callable(handler := signal.getsignal(number)):

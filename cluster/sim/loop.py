@@ -228,7 +228,7 @@ class SimLoop(Loop):
             self.private.starts(node_id, is_server=node_id in self.setup.topology.servers)
         try:
             super().start(node_id, image, incarnation)
-        except (Exception, SystemExit):
+        except Exception, SystemExit:
             self._failing = node_id
             raise
         if self.private is not None and node_id in self.nodes:
@@ -317,19 +317,19 @@ class SimLoop(Loop):
         return self.digest.hexdigest(b"" if cluster is None else cluster.transcript.hash.digest())
 
 
-def _limits_of(loop: SimLoop) -> "StepLimits":
+def _limits_of(loop: SimLoop) -> StepLimits:
     from splitbrain.cluster.guard.step_limits import StepLimits  # lazy: a short run needs none
 
     return StepLimits(loop, loop.limit_share)
 
 
-def _pacer_of(loop: SimLoop) -> "Pacer":
+def _pacer_of(loop: SimLoop) -> Pacer:
     from splitbrain.cluster.sim.pacer import Pacer  # lazy: few runs are in real time
 
     return Pacer(loop)
 
 
-def _order_of(loop: SimLoop) -> "Order":
+def _order_of(loop: SimLoop) -> Order:
     from splitbrain.cluster.sim.order import Order  # lazy: few runs have an order
 
     return Order(loop, loop.setup.order or ())

@@ -53,7 +53,7 @@ class Sent(msgspec.Struct, gc=False):
 class Order:
     """Holds a loop's messages, timers and syncs, and turns each step into entries of its heap."""
 
-    def __init__(self, loop: "SimLoop", steps: Sequence[OrderStep]) -> None:
+    def __init__(self, loop: SimLoop, steps: Sequence[OrderStep]) -> None:
         self.sent: list[Sent] = []  # in the order of sending
         self.cuts: set[tuple[NodeId, NodeId]] = set()  # (sender, receiver)
         self.taken: list[OrderStep] = []  # by `advance`, with the timers that had to fire first

@@ -24,7 +24,7 @@ LONGEST_START_S = 10
 class Pacer:
     """Waits for each entry's time, and meanwhile wakes the nodes whose programs have printed something."""
 
-    def __init__(self, loop: "SimLoop") -> None:
+    def __init__(self, loop: SimLoop) -> None:
         self.folder: Path | None = None  # of the run, if it is stored
         self._loop = loop
         self._origin_ns: int | None = None  # the run's start on the monotonic clock
@@ -32,7 +32,7 @@ class Pacer:
         self._lag = Buckets()
         self._longest_lag_ns = 0
 
-    def run_until(self, end_ns: int, watch: "Watch") -> None:
+    def run_until(self, end_ns: int, watch: Watch) -> None:
         """As `SimLoop.run_until`."""
         loop = self._loop
         if self._origin_ns is None:
@@ -56,7 +56,7 @@ class Pacer:
             if loop.step(watch):
                 return
 
-    def _wait_for_programs(self, watch: "Watch") -> None:
+    def _wait_for_programs(self, watch: Watch) -> None:
         """Wait until each program has printed something, so that no operation times out while a JVM starts."""
         give_up_s = time.monotonic() + LONGEST_START_S
         with selectors.PollSelector() as selector:

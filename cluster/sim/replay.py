@@ -137,7 +137,7 @@ def plain_value(node: DrivenNode | None, attribute: str) -> Any:
         return shown(value)
     try:
         return msgspec.to_builtins(value, str_keys=False)
-    except (TypeError, RecursionError):
+    except TypeError, RecursionError:
         return _plain_or_type(value)
 
 
@@ -154,7 +154,7 @@ def _plain_or_type(value: Any) -> Any:
     """Any attribute as plain data; the name of its type if it has no such form, as with a cycle."""
     try:
         return shown(value)
-    except (TypeError, RecursionError):
+    except TypeError, RecursionError:
         return type(value).__name__
 
 

@@ -120,7 +120,7 @@ class Trace:
     def add(self, line: TraceLine) -> None:
         self._file.write(self._encode(line))
 
-    def __enter__(self) -> "Trace":
+    def __enter__(self) -> Trace:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:

@@ -99,7 +99,7 @@ class Client(Connection):
         try:
             self.execute("SELECT key FROM store.registers WHERE key = 'ready'", ConsistencyLevel.ONE)
             self.execute("SELECT key FROM store.probes", ConsistencyLevel.ALL)
-        except (Busy, InvalidRequest):
+        except Busy, InvalidRequest:
             return False
         return True
 

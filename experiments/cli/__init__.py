@@ -231,7 +231,7 @@ def _run_command() -> None:
         if "--json" in sys.argv:
             print(json.dumps({"error": error.format_message(), "problems": []}, indent=2))
         sys.exit(error.exit_code)
-    except (KeyboardInterrupt, click.Abort):
+    except KeyboardInterrupt, click.Abort:
         sys.exit(INTERRUPTED)
     except BrokenPipeError:  # the reader has closed the pipe, as `head` does
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())

@@ -26,7 +26,7 @@ class _Group(NamedTuple):
     members: Sequence[Entry]  # those that match the filters
     name: str  # such as disk~1; the id of a rerun that such names skip
     previous: str | None  # the id of that group
-    changes: Sequence["GroupChange"]
+    changes: Sequence[GroupChange]
     lacking: int  # planned runs that are not complete; with a filter, the members that are not
 
 
@@ -83,7 +83,7 @@ def _groups(runs: Sequence[Entry], store: Path, stored: Sequence[Entry]) -> Iter
         yield _Group(members, name, previous, changes, lacking)
 
 
-def _is_from_lost_runs(change: "GroupChange", before: Sequence[Entry], after: Sequence[Entry]) -> bool:
+def _is_from_lost_runs(change: GroupChange, before: Sequence[Entry], after: Sequence[Entry]) -> bool:
     """Whether the variants, values or seeds that a group is without may be those of the runs that it lacks."""
     sides = ((before, change.before, change.after), (after, change.after, change.before))
     return change.kind in ("axis", "seeds") and all(

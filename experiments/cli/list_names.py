@@ -69,7 +69,7 @@ def _names(runs: Sequence[StoredRun], beside: Sequence[str]) -> tuple[list[str],
     return titles, [word for word in names.usual if word not in in_column]
 
 
-def _setups(runs: Sequence[StoredRun]) -> list["Setup"]:
+def _setups(runs: Sequence[StoredRun]) -> list[Setup]:
     """The setup of each run's design. The scenarios of a design share one."""
     from splitbrain.experiments.compare.sides.setups import setup_of_design
 
@@ -86,5 +86,5 @@ def _setups(runs: Sequence[StoredRun]) -> list["Setup"]:
     return [setups[key] for key in keys]
 
 
-def _identity(setup: "Setup") -> tuple[object, ...]:
+def _identity(setup: Setup) -> tuple[object, ...]:
     return setup.variant, setup.fabric, *setup.settings.items(), *setup.details.items()

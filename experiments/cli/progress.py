@@ -52,7 +52,7 @@ class ProgressDisplay:
         order: Sequence[int] = (),
         screen: bool = False,
         quiet: bool = False,
-        endpoint: "Endpoint | None" = None,
+        endpoint: Endpoint | None = None,
         address: str | None = None,
     ) -> None:
         """
@@ -197,7 +197,7 @@ class ProgressDisplay:
         if passed_ns >= SECOND:
             self._mark = (progress.now_ns, progress.answered)
 
-    def __enter__(self) -> "ProgressDisplay":
+    def __enter__(self) -> ProgressDisplay:
         if self._live:
             self._live.start()
         self._starting()

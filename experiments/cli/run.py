@@ -157,7 +157,7 @@ def _with_progress(analyse: Callable[[], Answer], runs: int) -> Answer:
     with display.counting("analysing"):
         result = analyse()
 
-    def view(out: "Console") -> None:
+    def view(out: Console) -> None:
         with out, display.counting("summarising"):  # `out` holds its text back until the progress is erased
             result.view(out)
 
@@ -245,7 +245,7 @@ def run_all(
 class _NoWatch(contextlib.nullcontext[Any]):
     """A progress display that shows nothing."""
 
-    def __enter__(self) -> "_NoWatch":
+    def __enter__(self) -> _NoWatch:
         return self
 
     def say(self, *_: object, is_reused: bool) -> None:
@@ -260,7 +260,7 @@ def _sending_notes(address: str | None, *, quiet: bool) -> AbstractContextManage
     return sending_notes(quiet=quiet)
 
 
-def _watch(plans: Sequence[Plan], quiet: bool, address: str | None) -> "ProgressDisplay | _NoWatch":
+def _watch(plans: Sequence[Plan], quiet: bool, address: str | None) -> ProgressDisplay | _NoWatch:
     """The progress display: live on a terminal, else lines."""
     if quiet:
         return _NoWatch()
@@ -316,7 +316,7 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         print_to_stderr("interrupted")
         has_screen, code = False, INTERRUPTED
 
-    def view(out: "Console") -> None:
+    def view(out: Console) -> None:
         from splitbrain.experiments.results.harms.runs import Run
         from splitbrain.experiments.views.terminal.group_view import print_group
         from splitbrain.experiments.views.terminal.run_view import print_claims, print_metrics, run_view
@@ -376,7 +376,7 @@ def and_twice(answered: Answer, plans: list[Plan], digests: Sequence[str | None]
     ok = answered.document["ok"] and all(twice.same for twice in repeated)
     document = {**answered.document, "twice": msgspec.to_builtins(repeated), "ok": ok}
 
-    def view(out: "Console") -> None:
+    def view(out: Console) -> None:
         answered.view(out)
         for twice in repeated:
             out.print(twice.words())

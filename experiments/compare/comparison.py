@@ -120,7 +120,7 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
 class AnomalyRow(NamedTuple):
     """The proven counts of an anomaly on side a and on one other side."""
 
-    anomaly: "AnomalyKind"
+    anomaly: AnomalyKind
     row: MetricRow
 
 
@@ -201,7 +201,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     identical: bool  # every side's runs have the digests of a's, seed by seed
     sides: tuple[Side, ...]
     differs: tuple[Difference, ...]  # whole
-    names: "Names | None" = None  # whole: the sides' titles, with the settings in which they differ
+    names: Names | None = None  # whole: the sides' titles, with the settings in which they differ
     released_titles: dict[str, str] = {}  # whole: by letter, the titles by which scripts know the sides in the JSON
     runs: Mapping[str, Sequence[StoredRun]] = {}  # whole: by letter, all of each side, also those without a partner
     matched: Pairs = {}  # part: the runs that have a partner; none if users are not judged
@@ -210,7 +210,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     what_ran: tuple[str, ...] = ()  # whole: lines on the sides' servers, users, first leaders, keys and timeouts
 
     # Its points, or which point it is.
-    points: tuple["Comparison", ...] = ()  # whole: one for each variant or matrix point, if the sides share several
+    points: tuple[Comparison, ...] = ()  # whole: one for each variant or matrix point, if the sides share several
     point: str = ""  # the name of the variant or matrix point, if this is one of another's `points`
     short_point: str = ""  # what views show for `point`, if that has a scenario, a list or a mapping
     scenario: str = ""  # its name, if this is a point under scenarios
@@ -254,22 +254,22 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     first_leaders: dict[str, tuple[str, ...]] = {}  # by letter: the leaders' regions, if chance chose them
 
     @cached_property
-    def findings_cache(self) -> dict[str, tuple["Finding", ...]]:
+    def findings_cache(self) -> dict[str, tuple[Finding, ...]]:
         """By letter, what `findings_of` has computed. A copy starts with none."""
         return {}
 
     @cached_property
-    def verdict_cache(self) -> dict[str, "SideVerdict"]:
+    def verdict_cache(self) -> dict[str, SideVerdict]:
         """By letter, what `verdicts_of` has computed. A copy starts with none."""
         return {}
 
     @cached_property
-    def totals_cache(self) -> dict[tuple[str, ...], "Totals | None"]:
+    def totals_cache(self) -> dict[tuple[str, ...], Totals | None]:
         """By the ids of some runs, what `quoted_findings` has counted. A copy starts with none."""
         return {}
 
     @property
-    def parts(self) -> tuple["Comparison", ...]:
+    def parts(self) -> tuple[Comparison, ...]:
         """What is displayed and judged: the comparisons of its points, or else itself."""
         return self.points or (self,)
 
@@ -278,28 +278,28 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return self.short_point or self.point
 
     @property
-    def tables(self) -> list[tuple["Comparison", str]]:
+    def tables(self) -> list[tuple[Comparison, str]]:
         """Each part with the letter of each side but the baseline: two points of three sides make four entries.
 
         `--full` prints a table of metrics for each entry. The tables of harms are in `harms`.
         """
         return [(part, side.letter) for part in self.parts for side in part.sides[1:]]
 
-    def with_lost(self, lost: Iterable[str]) -> "Comparison":
+    def with_lost(self, lost: Iterable[str]) -> Comparison:
         """A copy that lists these lost runs, also among its notes."""
         lines = tuple(dict.fromkeys(lost))
         notes = tuple(f"lost: {line}" for line in lines)
         return msgspec.structs.replace(self, lost=lines, notes=notes + self.notes)
 
-    def with_baseline(self, *, is_chosen: bool) -> "Comparison":
+    def with_baseline(self, *, is_chosen: bool) -> Comparison:
         """A copy that knows whether the user chose its baseline."""
         return msgspec.structs.replace(self, is_baseline_chosen=is_chosen)
 
-    def with_sort(self, sort: Sequence[str]) -> "Comparison":
+    def with_sort(self, sort: Sequence[str]) -> Comparison:
         """A copy whose table of designs is sorted by these values of `--sort`."""
         return msgspec.structs.replace(self, sort=tuple(sort))
 
-    def with_released_titles(self) -> "Comparison":
+    def with_released_titles(self) -> Comparison:
         """A copy whose sides have the titles by which scripts know them in the JSON."""
 
         def retitled(part: Comparison) -> Comparison:

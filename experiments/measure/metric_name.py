@@ -13,7 +13,7 @@ class MetricName(NamedTuple):
 
     @staticmethod
     @lru_cache(maxsize=16_384)  # all runs of a group have the same names
-    def parse(text: str) -> "MetricName":
+    def parse(text: str) -> MetricName:
         """The inverse of `str`. It validates nothing: `expect.reference` does that for what users write."""
         metric, _, rest = text.partition("[")
         parts = (part.partition("=") for part in rest.removesuffix("]").split(",") if part)
@@ -23,7 +23,7 @@ class MetricName(NamedTuple):
         """The value of a label; None if the name lacks it."""
         return dict(self.labels).get(label)
 
-    def with_labels(self, **labels: str | None) -> "MetricName":
+    def with_labels(self, **labels: str | None) -> MetricName:
         """The name with these labels replaced or appended, and without those that are None."""
         merged = {**dict(self.labels), **labels}
         return self._replace(labels=tuple((label, value) for label, value in merged.items() if value is not None))

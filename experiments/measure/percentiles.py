@@ -10,12 +10,12 @@ if TYPE_CHECKING:
     from numpy.typing import NDArray
 
 
-def sorted_ns(values: Iterable[int]) -> "NDArray[np.int64]":
+def sorted_ns(values: Iterable[int]) -> NDArray[np.int64]:
     """The values as a sorted int64 array."""
     return np.sort(np.fromiter(values, dtype=np.int64))
 
 
-def percentile(values: "Sequence[int] | NDArray[np.int64]", per_mille: int, *, at_least: int = 1) -> int | None:
+def percentile(values: Sequence[int] | NDArray[np.int64], per_mille: int, *, at_least: int = 1) -> int | None:
     """The smallest value that at least this share of all values does not exceed.
 
     Args:
@@ -29,7 +29,7 @@ def percentile(values: "Sequence[int] | NDArray[np.int64]", per_mille: int, *, a
     return int(values[rank_of(count, per_mille) - 1])
 
 
-def weighted_percentile(values: "NDArray[Any]", counts: "NDArray[np.integer[Any]]", per_mille: int) -> float:
+def weighted_percentile(values: NDArray[Any], counts: NDArray[np.integer[Any]], per_mille: int) -> float:
     """Like `percentile`, for one or more values in any order, each of which occurred as often as `counts` says."""
     rank = rank_of(int(counts.sum()), per_mille)
     if (counts == 1).all():  # in all but very long runs; selecting a value is several times faster than sorting indexes

@@ -52,7 +52,7 @@ def _with_table(run: StoredRun, summary: Summary) -> Summary:
     return replace(summary, effects=effects, metrics=_with_downtimes(summary.metrics, table))
 
 
-def _with_downtimes(stored_metrics: Mapping[str, float], table: "Table") -> dict[str, float]:
+def _with_downtimes(stored_metrics: Mapping[str, float], table: Table) -> dict[str, float]:
     """The metrics with the downtimes that they lack: of all users, by region, and by workload if there are several."""
     groups = table.groups()
     has_several_workloads = len({group.workload for group in groups}) > 1

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.run.batch import Batch, Ended
 
 
-def once_each(batch: "Batch", run: Callable[[Mapping[int, int]], Iterator["Ended"]]) -> Iterator["Ended"]:
+def once_each(batch: Batch, run: Callable[[Mapping[int, int]], Iterator[Ended]]) -> Iterator[Ended]:
     """Give each plan of a batch a run, by copying an equal run where there is one.
 
     Args:
@@ -78,7 +78,7 @@ def key_of(plan: Plan) -> str:
 class _KnownRuns:
     """The runs that a batch may copy: those that its store had, and its own."""
 
-    def __init__(self, batch: "Batch") -> None:
+    def __init__(self, batch: Batch) -> None:
         self._batch = batch
         self._paths: defaultdict[str, list[Path]] = defaultdict(list)
         self._own: set[Path] = set()

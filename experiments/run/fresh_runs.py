@@ -70,7 +70,7 @@ def folder_with(plan: Plan) -> Iterator[Path]:
 
 
 @contextmanager
-def started(module: str, arguments: list[str], hash_seed: str) -> Iterator["subprocess.Popen[str]"]:
+def started(module: str, arguments: list[str], hash_seed: str) -> Iterator[subprocess.Popen[str]]:
     """A module that runs as a program, with this process's import path. It does not outlive the context."""
     paths = [*map(os.path.abspath, sys.path), str(Path(__file__).parents[3])]
     # Not through PYTHONPATH: the nodes of real servers would see that, and differ from those of this process.
@@ -89,7 +89,7 @@ def started(module: str, arguments: list[str], hash_seed: str) -> Iterator["subp
             process.kill()
 
 
-def output_of(process: "subprocess.Popen[str]") -> str:
+def output_of(process: subprocess.Popen[str]) -> str:
     """Wait for a process, and return what it has printed. Raises FabricError if it has failed."""
     out, errors = process.communicate()
     if process.returncode:

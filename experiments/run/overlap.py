@@ -105,7 +105,7 @@ class _Overlap:
         self._spoiled: dict[int, Finished] = {}
         self._recent: list[bool] = []  # whether each run was spoiled that has ended under the present limit
 
-    def outcomes(self, runs: Iterable[tuple[Plan, RepeatableRun]]) -> Generator[tuple[int, Outcome], None, None]:
+    def outcomes(self, runs: Iterable[tuple[Plan, RepeatableRun]]) -> Generator[tuple[int, Outcome]]:
         ends = side_by_side(
             self._noted(runs), address=self._address, most=self._limit, limit=lambda: self._limit, watch=self._watch
         )

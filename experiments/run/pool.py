@@ -136,7 +136,7 @@ class _Pool:
                 index = self.busy.pop(connection)
                 try:
                     self.ended.append((index, _outcome(connection.recv_bytes())))
-                except (EOFError, OSError):
+                except EOFError, OSError:
                     self.is_broken = True
         while self.ended:
             index, outcome = self.ended.popleft()

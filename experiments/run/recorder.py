@@ -66,7 +66,7 @@ class RunRecorder:
         self._finaliser, self._failed = finaliser, False
         self.took_s += time.monotonic() - began_s
 
-    def outcome(self) -> "Outcome | None":
+    def outcome(self) -> Outcome | None:
         """The second process's result, with the tables on disk. None if there is none or it failed: call `finish`."""
         return None if self._second is None else self._second.outcome()
 

@@ -207,7 +207,7 @@ def _by_simulator(plan: Plan, result: FabricResult) -> Outcome:
     )
 
 
-def instead_of(first: "Finished", repetition: Repetition, run: Callable[[Plan, str], "Finished"]) -> "Finished":
+def instead_of(first: Finished, repetition: Repetition, run: Callable[[Plan, str], Finished]) -> Finished:
     """The stored repetition in place of the first run, if only the repetition fails; else the first run.
 
     Args:

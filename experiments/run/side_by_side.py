@@ -37,7 +37,7 @@ def side_by_side(
     limit: Callable[[], int] | None = None,
     watch: Callable[[int, Progress], None] = unwatched,
     deadline_s: float | None = None,
-) -> Generator[tuple[int, R], None, None]:
+) -> Generator[tuple[int, R]]:
     """Call each function with its plan, in order, in a Ray that is initialised. Closing it interrupts the runs.
 
     Args:
@@ -103,7 +103,7 @@ class _Threads(Generic[R]):
 
         self.running[self._executor.submit(run_and_release)] = index
 
-    def ended(self, timeout_s: float | None) -> Generator[tuple[int, R], None, None]:
+    def ended(self, timeout_s: float | None) -> Generator[tuple[int, R]]:
         """Wait for a run to end. Yields the index and the result of each that has."""
         for future in wait(self.running, timeout_s, FIRST_COMPLETED).done:
             yield self.running.pop(future), future.result()

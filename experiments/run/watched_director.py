@@ -61,7 +61,7 @@ class ClusterSnapshot(msgspec.Struct, frozen=True):
     states: dict[str, int]  # state -> how many of all servers
     links: dict[tuple[str, str], LinkState]  # of the first LINKS_SHOWN servers, those under a fault
     faults: tuple[FaultView, ...]
-    metrics: "tuple[Metric, ...]" = ()  # if `about` was given
+    metrics: tuple[Metric, ...] = ()  # if `about` was given
 
 
 class WatchedDirector(Director):

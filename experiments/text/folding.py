@@ -30,7 +30,7 @@ def screen_width(stream: Any) -> int | None:
         return int(given)
     try:
         return os.get_terminal_size(stream.fileno()).columns or None
-    except (AttributeError, OSError, ValueError):
+    except AttributeError, OSError, ValueError:
         return None
 
 

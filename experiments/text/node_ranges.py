@@ -23,7 +23,7 @@ def short_list(names: Sequence[str], separator: str = ",") -> str:
     return separator.join(map(_written, shown)) + f" and {more:,} more" * bool(more)
 
 
-def listed_nodes(nodes: Iterable[int], topology: "Topology") -> str:
+def listed_nodes(nodes: Iterable[int], topology: Topology) -> str:
     """Like `Topology.names`, but many nodes are a `short_list`."""
     ids = sorted(nodes)
     return short_list(list(map(topology.name, ids))) if len(ids) > MOST_IN_FULL else topology.names(ids)

@@ -216,7 +216,7 @@ def _end(recording: Recording, describer: EventDescriber) -> Line:
     return Line(recording.duration_ns, FIRST, text, "end")
 
 
-def _is_retry_of_named(observed: Observed, operations: Iterable["TimedOperation"]) -> bool:
+def _is_retry_of_named(observed: Observed, operations: Iterable[TimedOperation]) -> bool:
     """Whether an event is the retry of an operation that the reason names."""
     return isinstance(observed.event, Retried) and any(
         timed.weight == NAMED

@@ -17,7 +17,7 @@ FILES = [path for path in sorted(CATALOG.glob("*.yaml")) if not starts_real_serv
 QUICK = [path for path in FILES if path.stem in ("leader-election", "raft-broken-quorum")]
 
 
-def started(paths: list[Path], hash_seed: int) -> "subprocess.Popen[str]":
+def started(paths: list[Path], hash_seed: int) -> subprocess.Popen[str]:
     return subprocess.Popen(
         [sys.executable, str(PROGRAM), *map(str, paths)],
         env={**os.environ, "PYTHONHASHSEED": str(hash_seed), "PYTHONPATH": f"{ROOT}{os.pathsep}{ROOT / 'tests'}"},
@@ -26,7 +26,7 @@ def started(paths: list[Path], hash_seed: int) -> "subprocess.Popen[str]":
     )
 
 
-def printed(process: "subprocess.Popen[str]") -> list[str]:
+def printed(process: subprocess.Popen[str]) -> list[str]:
     out, _ = process.communicate()
     assert process.returncode == 0
     return out.splitlines()

@@ -44,26 +44,26 @@ def gone(mark: str) -> None:
     until(lambda: not processes_marked(mark), "no process left")
 
 
-def interrupt_all(process: "subprocess.Popen[str]") -> None:
+def interrupt_all(process: subprocess.Popen[str]) -> None:
     """As a terminal does it."""
     os.killpg(process.pid, signal.SIGINT)
 
 
-def interrupt_one(process: "subprocess.Popen[str]") -> None:
+def interrupt_one(process: subprocess.Popen[str]) -> None:
     """As a supervisor does it: the driver alone hears of it."""
     process.send_signal(signal.SIGINT)
 
 
-def terminate_one(process: "subprocess.Popen[str]") -> None:
+def terminate_one(process: subprocess.Popen[str]) -> None:
     process.terminate()
 
 
-def terminate_all(process: "subprocess.Popen[str]") -> None:
+def terminate_all(process: subprocess.Popen[str]) -> None:
     """As `timeout` does it: the workers end where they stand."""
     os.killpg(process.pid, signal.SIGTERM)
 
 
-def hang_up_all(process: "subprocess.Popen[str]") -> None:
+def hang_up_all(process: subprocess.Popen[str]) -> None:
     """As a shell does it when its terminal is closed."""
     os.killpg(process.pid, signal.SIGHUP)
 
@@ -91,7 +91,7 @@ def test_workers_that_are_ended_with_the_command_are_no_error_of_ours(tmp_path: 
     ],
 )
 def test_an_interrupt_closes_the_folders_properly_and_leaves_no_process(
-    tmp_path: Path, mark: str, repeat: int, stop: Callable[["subprocess.Popen[str]"], None]
+    tmp_path: Path, mark: str, repeat: int, stop: Callable[[subprocess.Popen[str]], None]
 ) -> None:
     """Of a single run and of a pool, whose waiting runs never begin."""
     store = tmp_path / "s"
@@ -142,7 +142,7 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     [(terminate_all, "interrupted"), (hang_up_all, "interrupted"), (subprocess.Popen.kill, "cut off")],
 )
 def test_the_second_process_of_a_long_run_ends_with_it(
-    tmp_path: Path, mark: str, stop: Callable[["subprocess.Popen[str]"], None], state: str
+    tmp_path: Path, mark: str, stop: Callable[[subprocess.Popen[str]], None], state: str
 ) -> None:
     store = tmp_path / "s"
     process = start("run", write(tmp_path, LONG), "--json", store=store, SPLITBRAIN_TEST=mark)

@@ -280,7 +280,7 @@ def test_an_interrupt_ends_the_screen_in_order(tmp_path: Path) -> None:
     assert b"Traceback" not in seen
 
 
-def _read_until(terminal: int, text: bytes, process: "subprocess.Popen[bytes]", timeout_s: float = PATIENCE_S) -> bytes:
+def _read_until(terminal: int, text: bytes, process: subprocess.Popen[bytes], timeout_s: float = PATIENCE_S) -> bytes:
     seen, deadline_s = b"", time.monotonic() + timeout_s
     while text not in seen:
         assert time.monotonic() < deadline_s, seen[-2000:]

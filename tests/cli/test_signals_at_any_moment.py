@@ -116,7 +116,7 @@ def scene(tmp_path: Path) -> Iterator[Scene]:
                 os.kill(pid, signal.SIGKILL)
 
 
-def started(scene: Scene, arguments: tuple[str, ...], is_due: Callable[[Scene], bool]) -> "subprocess.Popen[str]":
+def started(scene: Scene, arguments: tuple[str, ...], is_due: Callable[[Scene], bool]) -> subprocess.Popen[str]:
     """The command, once it has reached a moment."""
     file = write(scene.folder, JUDGED_FOR_EVER if is_due is is_judged else ENDLESS)
     process = start(*arguments, file, store=scene.store, SPLITBRAIN_TEST=scene.mark, TMPDIR=scene.temporary)
@@ -125,7 +125,7 @@ def started(scene: Scene, arguments: tuple[str, ...], is_due: Callable[[Scene], 
     return process
 
 
-def assert_ends_well(process: "subprocess.Popen[str]", scene: Scene) -> None:
+def assert_ends_well(process: subprocess.Popen[str], scene: Scene) -> None:
     said = ended(process)
     assert said.code == 130, said
     assert "Traceback" not in said.err

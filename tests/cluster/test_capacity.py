@@ -102,7 +102,7 @@ class Terminal(Actor):
         body = "x" * round(BODY * exponential(self.sizes))
         self.node.send(station, Job(self.node.monotonic_ns(), customer, body))
 
-    def on_answer(self, station: NodeId, answer: "Answer") -> None:
+    def on_answer(self, station: NodeId, answer: Answer) -> None:
         if station + 1 < self.settings.stations:
             self.visit(answer.customer, station + 1)
         else:

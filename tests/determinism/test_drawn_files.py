@@ -20,7 +20,7 @@ UNSEEN = 50
 FIRST = 3_050  # not every fifty files have each workload; the last test says whether these do
 
 
-def outcomes(first: int, count: int, *, hash_seed: int, order: str = "", pure: str = "") -> "subprocess.Popen[str]":
+def outcomes(first: int, count: int, *, hash_seed: int, order: str = "", pure: str = "") -> subprocess.Popen[str]:
     """A fresh process that runs these files; all in Python if `pure` is not empty."""
     command = [sys.executable, random_files.__file__, str(first), str(count), *([order] if order else [])]
     path = f"{ROOT}{os.pathsep}{ROOT / 'tests'}"
@@ -28,7 +28,7 @@ def outcomes(first: int, count: int, *, hash_seed: int, order: str = "", pure: s
     return subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
-def told(process: "subprocess.Popen[str]") -> dict[int, str]:
+def told(process: subprocess.Popen[str]) -> dict[int, str]:
     out, errors = process.communicate()
     assert process.returncode == 0, errors[-3000:]
     return {int(number): outcome for number, outcome in (line.split() for line in out.splitlines())}

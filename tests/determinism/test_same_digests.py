@@ -11,7 +11,7 @@ ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "tests/support/plans/random_plans.py"
 
 
-def start(first: int, count: int, *, hash_seed: int, reverse: bool = False) -> "subprocess.Popen[str]":
+def start(first: int, count: int, *, hash_seed: int, reverse: bool = False) -> subprocess.Popen[str]:
     """A fresh process that runs these experiments and prints their digests."""
     order = ("--reverse",) if reverse else ()
     return subprocess.Popen(
@@ -22,7 +22,7 @@ def start(first: int, count: int, *, hash_seed: int, reverse: bool = False) -> "
     )
 
 
-def digests(process: "subprocess.Popen[str]") -> dict[int, str]:
+def digests(process: subprocess.Popen[str]) -> dict[int, str]:
     """What a process printed, by experiment."""
     out, _ = process.communicate()
     assert process.returncode == 0

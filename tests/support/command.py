@@ -54,7 +54,7 @@ def splitbrain(*args: object, store: Path | None = None) -> Said:
     return Said(result.exit_code, result.stdout, result.stderr)
 
 
-def start(*args: object, store: Path, **env: str) -> "subprocess.Popen[str]":
+def start(*args: object, store: Path, **env: str) -> subprocess.Popen[str]:
     """Start the command in a process and a group of its own."""
     return subprocess.Popen(
         [sys.executable, "-m", "splitbrain", *map(str, args)],
@@ -67,7 +67,7 @@ def start(*args: object, store: Path, **env: str) -> "subprocess.Popen[str]":
     )
 
 
-def ended(process: "subprocess.Popen[str]", timeout_s: float = PATIENCE_S) -> Said:
+def ended(process: subprocess.Popen[str], timeout_s: float = PATIENCE_S) -> Said:
     out, err = process.communicate(timeout=timeout_s)
     return Said(process.returncode, out, err)
 

@@ -92,7 +92,7 @@ class Installation:
         self._programs = programs
         self._enter = enter
 
-    def start(self, *words: str, **variables: str) -> "subprocess.Popen[str]":
+    def start(self, *words: str, **variables: str) -> subprocess.Popen[str]:
         """Start a program."""
         env = {"PATH": f"{self._programs}:{os.environ['PATH']}", "HOME": str(self.home), "LANG": "C.UTF-8", **variables}
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
@@ -103,7 +103,7 @@ class Installation:
         return output_of(self.start(*words, **variables), code)
 
     @contextmanager
-    def isolated(self) -> Iterator["Installation"]:
+    def isolated(self) -> Iterator[Installation]:
         """The same on `MACHINE`, all of whose processes end with the context."""
         spaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
         command = ["unshare", *spaces, "bash", "-ec", MACHINE, self.home]
@@ -114,7 +114,7 @@ class Installation:
             yield Installation(self._programs, self.folder, ("nsenter", *enter, f"--wdns={self.folder}"))
 
 
-def output_of(process: "subprocess.Popen[str]", code: int = 0) -> str:
+def output_of(process: subprocess.Popen[str], code: int = 0) -> str:
     """The standard output of a process, which must end with this exit code and without a traceback or a warning."""
     out, err = process.communicate(timeout=PATIENCE_S)
     assert process.returncode == code, out + err

@@ -22,7 +22,7 @@ def announced_spares(settings: DynamoSettings, servers: Sequence[NodeId]) -> tup
     return first_spares(settings, servers) if settings.announce_members else ()
 
 
-def announce_members(server: "Dynamo") -> None:
+def announce_members(server: Dynamo) -> None:
     if not server.settings.announce_members:
         return
     records = tuple(

@@ -7,14 +7,14 @@ if TYPE_CHECKING:
     from splitbrain.actors.protocols.dynamo.write import Writes
 
 
-def schedule(server: "Writes", number: int, timeout_ns: int) -> None:
+def schedule(server: Writes, number: int, timeout_ns: int) -> None:
     """Let an operation expire after this time."""
     insort(server.deadlines, (server.node.monotonic_ns() + timeout_ns, number))
     if server.deadlines[0][1] == number:
         server.node.set_timer("deadline", timeout_ns)
 
 
-def expire_due(server: "Writes") -> None:
+def expire_due(server: Writes) -> None:
     """Expire the operations that are due, and set the timer for the next open one."""
     now, past = server.node.monotonic_ns(), 0
     while past < len(server.deadlines):

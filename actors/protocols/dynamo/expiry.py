@@ -18,26 +18,26 @@ SAMPLE_EVERY_NS = 10 * SECOND
 MOST_PLAUSIBLE_NS = 15 * 60 * SECOND  # a request that seems older counts as sent just now
 
 
-def start(server: "Replica") -> None:
+def start(server: Replica) -> None:
     """At the start of a run the server has long been up, so its next sample of the wall clock is partly due."""
     if server.settings.drop_expired == "all":
         age_ns = 0 if server.node.incarnation else server.node.random("clock samples").randrange(SAMPLE_EVERY_NS)
         sample_clock(server, SAMPLE_EVERY_NS - age_ns)
 
 
-def sample_clock(server: "Replica", again_after_ns: int = SAMPLE_EVERY_NS) -> None:
+def sample_clock(server: Replica, again_after_ns: int = SAMPLE_EVERY_NS) -> None:
     server._wall_offset_ns = server.wall_ns() - server.node.monotonic_ns()
     server.node.set_timer("clock_sample", again_after_ns)
 
 
-def now_ns(server: "Replica") -> int:
+def now_ns(server: Replica) -> int:
     """The time by which requests expire. With `drop_expired: all`, it shows a jump only from the next sample on."""
     if server.settings.drop_expired == "all":
         return server.node.monotonic_ns() + server._wall_offset_ns
     return server.wall_ns()
 
 
-def has_expired(server: "Replica", request: Message) -> bool:
+def has_expired(server: Replica, request: Message) -> bool:
     if not isinstance(request, (ExpiringWrite, ExpiringRead, ExpiringHandoff)):
         return False
     late_ns = now_ns(server) - request.expires_ns

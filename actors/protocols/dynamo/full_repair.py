@@ -70,7 +70,7 @@ class RepairSession(msgspec.Struct):
 # the node that runs the repair
 
 
-def _on_start_repair(server: "Dynamo", _: NodeId, repair: StartRepair) -> None:
+def _on_start_repair(server: Dynamo, _: NodeId, repair: StartRepair) -> None:
     for partition in server.ring.owned_by(server.node.id):
         if peers := [owner for owner in server.ring.owners(partition) if owner != server.node.id]:
             _continue_session(server, RepairSession(repair.command, partition, peers + peers[:-1]))
@@ -79,7 +79,7 @@ def _on_start_repair(server: "Dynamo", _: NodeId, repair: StartRepair) -> None:
     _fail_blocked_repairs(server)
 
 
-def _continue_session(server: "Dynamo", session: RepairSession) -> None:
+def _continue_session(server: Dynamo, session: RepairSession) -> None:
     """Send a session's next request, if it has one."""
     if session.next_key is None and not session.wanted:
         session.peers, session.next_key = session.peers[1:], ""
@@ -91,7 +91,7 @@ def _continue_session(server: "Dynamo", session: RepairSession) -> None:
     _send_repair_request(server, server.ops, session)
 
 
-def _send_repair_request(server: "Dynamo", op: int, session: RepairSession) -> None:
+def _send_repair_request(server: Dynamo, op: int, session: RepairSession) -> None:
     server.node.set_timer("repair_stalled", server.settings.timeout_ns)
     peer, partition, batch = session.peers[0], session.partition, server.settings.batch
     if session.wanted:
@@ -105,7 +105,7 @@ def _send_repair_request(server: "Dynamo", op: int, session: RepairSession) -> N
     server.say(peer, ValidateRange(op, partition, session.next_key, end, fingerprints))
 
 
-def _on_range_validated(server: "Dynamo", _: NodeId, reply: RangeValidated) -> None:
+def _on_range_validated(server: Dynamo, _: NodeId, reply: RangeValidated) -> None:
     if (session := server._repair_sessions.pop(reply.op, None)) is not None:
         for key, clock in reply.copies:
             server.merge(key, clock)
@@ -113,13 +113,13 @@ def _on_range_validated(server: "Dynamo", _: NodeId, reply: RangeValidated) -> N
         _continue_session(server, session)
 
 
-def _on_copies_streamed(server: "Dynamo", _: NodeId, reply: CopiesStreamed) -> None:
+def _on_copies_streamed(server: Dynamo, _: NodeId, reply: CopiesStreamed) -> None:
     if (session := server._repair_sessions.pop(reply.op, None)) is not None:
         session.wanted = ()
         _continue_session(server, session)
 
 
-def _on_repair_stalled(server: "Dynamo") -> None:
+def _on_repair_stalled(server: Dynamo) -> None:
     """Resend only when no session has moved for a timeout: replies that are merely queued must add no load."""
     _fail_blocked_repairs(server)
     for op, session in server._repair_sessions.items():
@@ -129,7 +129,7 @@ def _on_repair_stalled(server: "Dynamo") -> None:
 # the other owners
 
 
-def _on_validate_range(server: "Dynamo", peer: NodeId, request: ValidateRange) -> None:
+def _on_validate_range(server: Dynamo, peer: NodeId, request: ValidateRange) -> None:
     if not server.keeps(request.partition):
         return
     theirs, end, batch = dict(request.keys), request.end, server.settings.batch
@@ -141,7 +141,7 @@ def _on_validate_range(server: "Dynamo", peer: NodeId, request: ValidateRange) -
     server.say(peer, RangeValidated(request.op, end, copies, wanted), len(copies))
 
 
-def _on_stream_copies(server: "Dynamo", peer: NodeId, request: StreamCopies) -> None:
+def _on_stream_copies(server: Dynamo, peer: NodeId, request: StreamCopies) -> None:
     if server.keeps(request.partition):
         for key, clock in request.copies:
             server.merge(key, clock)
@@ -151,41 +151,41 @@ def _on_stream_copies(server: "Dynamo", peer: NodeId, request: StreamCopies) -> 
 # outcomes
 
 
-def fail_interrupted(server: "Dynamo") -> None:
+def fail_interrupted(server: Dynamo) -> None:
     """After a restart."""
     for command in server.node.load().facts.get(OPEN_REPAIRS, ()):
         _end_repair(server, CommandRefused(command, "it restarted during the repair"))
 
 
-def fail_on_ring_change(server: "Dynamo") -> None:
+def fail_on_ring_change(server: Dynamo) -> None:
     for command in _open_repairs(server):
         _end_repair(server, CommandRefused(command, "the ring changed during the repair"))
 
 
-def _fail_blocked_repairs(server: "Dynamo") -> None:
+def _fail_blocked_repairs(server: Dynamo) -> None:
     dead = {peer for peer in server.others if server.record_of(peer).health == DEAD}
     blocked = {session.command for session in server._repair_sessions.values() if dead.intersection(session.peers)}
     for command in sorted(blocked):
         _end_repair(server, CommandRefused(command, "a replica of its keys is down or can't be reached"))
 
 
-def _end_repair_if_done(server: "Dynamo", command: int) -> None:
+def _end_repair_if_done(server: Dynamo, command: int) -> None:
     if all(session.command != command for session in server._repair_sessions.values()):
         _end_repair(server, CommandDone(command))
 
 
-def _end_repair(server: "Dynamo", outcome: CommandDone | CommandRefused) -> None:
+def _end_repair(server: Dynamo, outcome: CommandDone | CommandRefused) -> None:
     sessions = server._repair_sessions.items()
     server._repair_sessions = {op: session for op, session in sessions if session.command != outcome.command}
     _save_open_repairs(server)
     server.node.emit(outcome)
 
 
-def _open_repairs(server: "Dynamo") -> tuple[int, ...]:
+def _open_repairs(server: Dynamo) -> tuple[int, ...]:
     return tuple(sorted({session.command for session in server._repair_sessions.values()}))
 
 
-def _save_open_repairs(server: "Dynamo") -> None:
+def _save_open_repairs(server: Dynamo) -> None:
     server.node.save(**{OPEN_REPAIRS: _open_repairs(server)})
 
 

@@ -64,7 +64,7 @@ class HeartbeatGossip(msgspec.Struct):
     unconfirmed: set[NodeId] = set()  # the peers that have not replied since this node restarted
 
     @classmethod
-    def begin(cls, peers: Sequence[NodeId], every_ns: int, now_ns: int, *, is_restart: bool) -> "HeartbeatGossip":
+    def begin(cls, peers: Sequence[NodeId], every_ns: int, now_ns: int, *, is_restart: bool) -> HeartbeatGossip:
         """At the start of a run the cluster has long been up, so the estimates have reached the period."""
         guess_ns = LONGEST * every_ns if is_restart else every_ns
         arrivals = {peer: Arrivals(now_ns, [guess_ns], LONGEST * every_ns, every_ns) for peer in peers}

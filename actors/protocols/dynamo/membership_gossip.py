@@ -42,15 +42,15 @@ class Rumour(Message, frozen=True):
     seat: int = -1  # the node whose token ranges it holds; -1: its own
     since: int = 0  # the ring change that put it in this state, counted over all nodes
 
-    def beats(self, other: "Rumour") -> bool:
+    def beats(self, other: Rumour) -> bool:
         """Whether this record's health is newer than the other's."""
         return (self.incarnation, self.health) > (other.incarnation, other.health)
 
-    def moved_after(self, other: "Rumour") -> bool:
+    def moved_after(self, other: Rumour) -> bool:
         """Whether this record's membership state is newer than the other's."""
         return (self.since, self.place) > (other.since, other.place)
 
-    def moved_as(self, other: "Rumour") -> "Rumour":
+    def moved_as(self, other: Rumour) -> Rumour:
         """This record's health with the other's membership state."""
         return Rumour(self.node, self.incarnation, self.health, other.place, other.seat, other.since)
 

@@ -70,7 +70,7 @@ def _seeds_among(servers: tuple[NodeId, ...], regions: tuple[str, ...], zones: t
     return tuple(seeds)
 
 
-def begin(server: "Dynamo") -> None:
+def begin(server: Dynamo) -> None:
     seeds = seeds_for(server.node, server.settings) or server.others
     server._shadow = ShadowRound(list(seeds) if server.settings.shadow_round_ns else [])
     for peer in server._shadow.awaited:
@@ -78,7 +78,7 @@ def begin(server: "Dynamo") -> None:
     server.node.set_timer("started", server.settings.start_delay_ns)
 
 
-def advance(server: "Dynamo") -> None:
+def advance(server: Dynamo) -> None:
     """Go on with the shadow round, or begin to gossip."""
     shadow, settings = server._shadow, server.settings
     if shadow and shadow.awaited and shadow.waited_ns < settings.shadow_round_ns:
@@ -96,7 +96,7 @@ def advance(server: "Dynamo") -> None:
         server.node.set_timer("gossip_settled", settings.gossip_settle_ns)
 
 
-def _is_resend_due(server: "Dynamo", shadow: ShadowRound) -> bool:
+def _is_resend_due(server: Dynamo, shadow: ShadowRound) -> bool:
     """Whether another 5 s have passed since the first request. Without seeds, `start_delay` counts as one check."""
     has_seeds = server.settings._has_seeds(server.node.peers)
     silent_ns = shadow.waited_ns + (server.settings.start_delay_ns if has_seeds else CHECK_EVERY_NS)

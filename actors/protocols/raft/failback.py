@@ -68,7 +68,7 @@ class Failback(msgspec.Struct):
     closed_ns: int = 0  # when that began
     stop_probed_ns: int | None = None  # when it probed for a successor at a planned stop
 
-    def on_leader(self, raft: "RaftBase", leader: NodeId) -> None:
+    def on_leader(self, raft: RaftBase, leader: NodeId) -> None:
         """Note a leader that this server begins to follow, or has become."""
         if raft.term > self.term:
             self.note_leader(raft, leader)
@@ -76,7 +76,7 @@ class Failback(msgspec.Struct):
         if self.ranks[raft.node.id] < self.ranks[leader]:
             raft.node.set_timer("failback", 0)
 
-    def note_leader(self, raft: "RaftBase", leader: NodeId) -> None:
+    def note_leader(self, raft: RaftBase, leader: NodeId) -> None:
         """Record a change of leader. If the lead has moved to a worse rank, adjust the wait for its return."""
         now_ns = raft.node.monotonic_ns()
         if self.leader is not None and self.ranks[self.leader] < self.ranks[leader]:
@@ -91,10 +91,10 @@ class Failback(msgspec.Struct):
         rank = self.ranks[server]
         self.doublings[rank] = min(self.doublings.get(rank, 0) + 1, MOST_DOUBLINGS)
 
-    def return_wait_ns(self, raft: "RaftBase", server: NodeId) -> int:
+    def return_wait_ns(self, raft: RaftBase, server: NodeId) -> int:
         return RETURN_TIMEOUTS * raft.settings.election_timeout_ns[1] << self.doublings.get(self.ranks[server], 0)
 
-    def on_timer(self, raft: "RaftBase") -> None:
+    def on_timer(self, raft: RaftBase) -> None:
         """Continue a hand-over, or probe for as long as one may come."""
         if raft.role != "leader":
             if raft.leader is not None and self.ranks[raft.node.id] < self.ranks[raft.leader]:
@@ -108,7 +108,7 @@ class Failback(msgspec.Struct):
 
     # probes
 
-    def probe(self, raft: "RaftBase") -> None:
+    def probe(self, raft: RaftBase) -> None:
         """Time the links to the voters, which bypass the disks, and this server's own disk."""
         node = raft.node
         for peer in raft.others():
@@ -118,26 +118,26 @@ class Failback(msgspec.Struct):
         node.send(node.id, DiskProbe(node.monotonic_ns()))
         node.set_timer("failback", probe_every_ns(raft.settings))
 
-    def on_link_probe(self, raft: "RaftBase", peer: NodeId, probe: LinkProbe) -> None:
+    def on_link_probe(self, raft: RaftBase, peer: NodeId, probe: LinkProbe) -> None:
         raft.node.send_unsaved(peer, LinkProbed(probe.sent_ns, raft.commit))
 
-    def on_link_probed(self, raft: "RaftBase", peer: NodeId, answer: LinkProbed) -> None:
+    def on_link_probed(self, raft: RaftBase, peer: NodeId, answer: LinkProbed) -> None:
         now_ns = raft.node.monotonic_ns()
         self.trips[peer] = Trip(now_ns, now_ns - answer.sent_ns)
         if peer == raft.leader:
             self.leader_commit = answer.commit
 
-    def on_disk_probe(self, raft: "RaftBase", _: NodeId, probe: DiskProbe) -> None:
+    def on_disk_probe(self, raft: RaftBase, _: NodeId, probe: DiskProbe) -> None:
         self.sync_ns = raft.node.monotonic_ns() - probe.sent_ns
 
-    def reached(self, raft: "RaftBase") -> dict[NodeId, int]:
+    def reached(self, raft: RaftBase) -> dict[NodeId, int]:
         """The round trip to each voter that has answered recently, and to this server itself."""
         trips = {peer: trip.rtt_ns for peer, trip in self.trips.items() if is_recent(raft, trip.at_ns)}
         return {**trips, raft.node.id: 0}
 
     # the follower
 
-    def offer(self, raft: "RaftBase", leader: NodeId) -> None:
+    def offer(self, raft: RaftBase, leader: NodeId) -> None:
         """Report to the leader if this server could lead now, and probe again."""
         if self.is_stopping or raft.lacks_promises() or not raft.configuration.may_lead(raft.node.id):
             raft.node.set_timer("failback", probe_every_ns(raft.settings))
@@ -153,7 +153,7 @@ class Failback(msgspec.Struct):
 
     # the leader
 
-    def on_eligible(self, raft: "RaftBase", peer: NodeId, report: Eligible) -> None:
+    def on_eligible(self, raft: RaftBase, peer: NodeId, report: Eligible) -> None:
         """Extend or restart a follower's streak, and begin a hand-over if it is the successor."""
         if raft.role != "leader" or report.term != raft.term or self.successor is not None:
             return
@@ -169,7 +169,7 @@ class Failback(msgspec.Struct):
         if reaches_all and self.is_next(raft, peer) and raft.transferee is None and may_step_down(raft, peer):
             self.begin_hand_over(raft, peer)
 
-    def is_next(self, raft: "RaftBase", peer: NodeId) -> bool:
+    def is_next(self, raft: RaftBase, peer: NodeId) -> bool:
         """Whether a follower has waited long enough, and no better one is about to."""
         (shortest_ns, timeout_ns), streak = raft.settings.election_timeout_ns, self.streaks[peer]
         has_stayed = peer != self.previous and streak.since_ns - self.led_since_ns < shortest_ns
@@ -180,7 +180,7 @@ class Failback(msgspec.Struct):
         deadline_ns = self.return_wait_ns(raft, peer)  # for one that stays eligible, but never reaches all voters
         return not any(timeout_ns // 2 <= other.last_ns - other.since_ns <= deadline_ns for other in better)
 
-    def best_at_stop(self, raft: "RaftBase", peers: list[NodeId]) -> list[NodeId]:
+    def best_at_stop(self, raft: RaftBase, peers: list[NodeId]) -> list[NodeId]:
         """The best of the peers that answer and have all of the log, else all; none while a better one may answer."""
         now_ns = raft.node.monotonic_ns()
         if self.stop_probed_ns is None:
@@ -194,12 +194,12 @@ class Failback(msgspec.Struct):
             return []
         return [peer for peer in fit if self.ranks[peer] == best] or peers
 
-    def begin_hand_over(self, raft: "RaftBase", successor: NodeId) -> None:
+    def begin_hand_over(self, raft: RaftBase, successor: NodeId) -> None:
         self.successor, self.closed_ns = successor, raft.node.monotonic_ns()
         raft.transferee = raft.node.id  # so it proposes nothing, and sends no TimeoutNow yet
         self.hand_over(raft, successor)
 
-    def hand_over(self, raft: "RaftBase", successor: NodeId) -> None:
+    def hand_over(self, raft: RaftBase, successor: NodeId) -> None:
         """Step down once no request is open, and the successor has all of the log. Give up after a time-out.
 
         A service's requests may take any time, so it gets only the shortest time-out to finish them.
@@ -228,12 +228,12 @@ def probe_every_ns(settings: RaftSettings) -> int:
     return max(1, settings.election_timeout_ns[0] // 4)
 
 
-def is_recent(raft: "RaftBase", at_ns: int) -> bool:
+def is_recent(raft: RaftBase, at_ns: int) -> bool:
     """Whether at most one probe or report was lost since then."""
     return raft.node.monotonic_ns() - at_ns <= probe_every_ns(raft.settings) * 5 // 2
 
 
-def may_step_down(raft: "RaftBase", successor: NodeId) -> bool:
+def may_step_down(raft: RaftBase, successor: NodeId) -> bool:
     """Whether the successor is a voter, and no membership change is under way that a new leader would refuse."""
     is_changing = raft.goal is not None or raft.leaving or raft.configurations[-1][0] > raft.commit
     return raft.configuration.may_lead(successor) and not is_changing

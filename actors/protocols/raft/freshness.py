@@ -32,24 +32,24 @@ class Freshness(msgspec.Struct):
 
     # a follower's side
 
-    def on_round(self, raft: "RaftBase", leader: NodeId, number: int) -> None:
+    def on_round(self, raft: RaftBase, leader: NodeId, number: int) -> None:
         """Request one renewal for each round."""
         if number != self.heard_round and not raft.is_witness:
             self.heard_round = number
             raft.node.send(leader, Renew(raft.node.incarnation, raft.node.monotonic_ns()))
 
-    def on_renewed(self, raft: "RaftBase", _: NodeId, answer: Renewed) -> None:
+    def on_renewed(self, raft: RaftBase, _: NodeId, answer: Renewed) -> None:
         """Accept a renewal, unless this server lags behind it, or has restarted its clock since the request."""
         if answer.request.incarnation == raft.node.incarnation and answer.index <= raft.applied:
             _confirm(raft, answer.request.asked_ns)
 
     # the leader's side
 
-    def on_renew(self, raft: "RaftBase", follower: NodeId, request: Renew) -> None:
+    def on_renew(self, raft: RaftBase, follower: NodeId, request: Renew) -> None:
         if _knows_all_commits(raft):
             self.renewals.append(Renewal(raft.round + 1, follower, Renewed(request, raft.commit)))
 
-    def on_round_answered(self, raft: "RaftBase") -> None:
+    def on_round_answered(self, raft: RaftBase) -> None:
         """Renew the followers that waited for this round, and this server, which may yet step down."""
         while self.renewals and self.renewals[0].round <= raft.answered_round:
             renewal = self.renewals.pop(0)
@@ -59,10 +59,10 @@ class Freshness(msgspec.Struct):
             _confirm(raft, sent_ns)
 
 
-def _knows_all_commits(raft: "RaftBase") -> bool:
+def _knows_all_commits(raft: RaftBase) -> bool:
     """Whether it leads, and has committed an entry of its term, and so all that earlier leaders had committed."""
     return raft.role == "leader" and raft.log.term_at(raft.commit) == raft.term
 
 
-def _confirm(raft: "RaftBase", time_ns: int) -> None:
+def _confirm(raft: RaftBase, time_ns: int) -> None:
     raft.confirmed_ns = max(raft.confirmed_ns or 0, time_ns)

@@ -54,7 +54,7 @@ class Invariants(Elections, Reads, Membership):
             assert follower.match < follower.next, "a follower is not sent what it is known to hold"
             assert follower.match <= last, "a follower holds no more than its leader"
 
-    def check_with_peers(self, peers: Mapping[NodeId, "Invariants"]) -> None:
+    def check_with_peers(self, peers: Mapping[NodeId, Invariants]) -> None:
         """Assert what a leader assumes about the other servers."""
         if self.role != "leader":
             return
@@ -72,7 +72,7 @@ class Invariants(Elections, Reads, Membership):
             elif peer.role == "leader" and peer.term < self.term and peer.era() == self.era():
                 assert not peer.holds_lease(), "no server leads while an earlier leader holds its lease"
 
-    def check_votes(self, peers: Mapping[NodeId, "Invariants"]) -> None:
+    def check_votes(self, peers: Mapping[NodeId, Invariants]) -> None:
         """Election safety: a new leader has a quorum's votes; servers that are down or in a later term may count."""
         me, term = self.node.id, self.term
         others = [
@@ -81,7 +81,7 @@ class Invariants(Elections, Reads, Membership):
         voted = [node for node in self.configuration.members if node not in others]
         assert self.configuration.election(voted) == "won", "a leader has the votes of a quorum"
 
-    def can_win(self, peers: Mapping[NodeId, "Invariants"]) -> bool:
+    def can_win(self, peers: Mapping[NodeId, Invariants]) -> bool:
         """Whether the running servers would elect this one, perhaps after a restart; False after a forced quorum."""
         if self.rotten or not self.is_needed():
             return False
@@ -99,7 +99,7 @@ class Invariants(Elections, Reads, Membership):
         """The number of the forced quorum behind its configuration; 0: none. Quorums of two eras need not overlap."""
         return self.configuration.forced // FORCED_TERMS
 
-    def check_match(self, peer: "Invariants", match: int) -> None:
+    def check_match(self, peer: Invariants, match: int) -> None:
         """A follower's disk may have lost the entry at its match index, but it never holds a different one there."""
         mine, theirs = self.log, peer.log
         if mine.start <= match and theirs.start <= match <= theirs.last_index:

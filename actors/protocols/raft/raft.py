@@ -153,7 +153,7 @@ class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Dra
     )
 
     @staticmethod
-    def _selected_by(values: dict[str, Any]) -> "type[Raft]":
+    def _selected_by(values: dict[str, Any]) -> type[Raft]:
         """The class that runs with a plan's settings, of which this version may lack some."""
         if not RaftSettings(**{key: values[key] for key in ETCD_SETTINGS if key in values}).is_like_etcd:
             return Raft

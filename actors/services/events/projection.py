@@ -56,7 +56,7 @@ class Projection:
         log: str,
         show: Show,
         *,
-        replaces: "Projection | None" = None,
+        replaces: Projection | None = None,
         work: Callable[[int], Steps] | None = None,
     ) -> None:
         """Restore a read model from its log.
@@ -84,7 +84,7 @@ class Projection:
         self.take_over()
 
     @property
-    def answering(self) -> "Projection":
+    def answering(self) -> Projection:
         """The model that serves reads: this one, or an older one that it has yet to replace."""
         return self if self.replaces is None else self.replaces.answering
 
@@ -145,7 +145,7 @@ class Projection:
             if old.position:  # else there never was one, or an earlier incarnation dropped it
                 self.node.emit(ModelReplaced(self.log, self.position, self.node.monotonic_ns() - self.began_ns))
 
-    def is_ready(self, old: "Projection") -> bool:
+    def is_ready(self, old: Projection) -> bool:
         """Whether a switch would show no older rows than before."""
         return self.position >= old.position
 

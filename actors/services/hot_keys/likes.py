@@ -43,7 +43,7 @@ class LikesSettings(ProtectedSettings, frozen=True):
 class Counter:
     """The strategy without mitigation: each key is counted on one home shard, chosen by its hash."""
 
-    def __init__(self, likes: "Likes") -> None:
+    def __init__(self, likes: Likes) -> None:
         self.likes = likes
         *shards, self.spare = likes.node.services["shard"]
         self.shards = shards or [self.spare]
@@ -74,7 +74,7 @@ class Counter:
 class Salted(Counter):
     """Writes to a hot key are spread over all shards. A read must query them all, and add up the parts."""
 
-    def __init__(self, likes: "Likes") -> None:
+    def __init__(self, likes: Likes) -> None:
         super().__init__(likes)
         self.salted = set[str]()
         self.draws = likes.node.random("salts")
@@ -110,7 +110,7 @@ class Split(Counter):
 class Cached(Counter):
     """The count of a hot key is cached for `lifetime`, and may be that stale."""
 
-    def __init__(self, likes: "Likes") -> None:
+    def __init__(self, likes: Likes) -> None:
         super().__init__(likes)
         self.kept: dict[str, tuple[int, int]] = {}  # key -> (its count, when that expires)
 
@@ -127,7 +127,7 @@ class Cached(Counter):
 class Coalesced(Counter):
     """Concurrent reads of a key on this server share one call."""
 
-    def __init__(self, likes: "Likes") -> None:
+    def __init__(self, likes: Likes) -> None:
         super().__init__(likes)
         self.asking: dict[str, Flow] = {}
 

@@ -47,7 +47,7 @@ class Group:
         return self.partitions, self.generation, members, holders, tuple(sorted(self.targets.items()))
 
     @classmethod
-    def of(cls, row: Any) -> "Group":
+    def of(cls, row: Any) -> Group:
         """The group of a stored row."""
         group = cls(row[0])
         group.generation = row[1]

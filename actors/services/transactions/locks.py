@@ -35,7 +35,7 @@ class LockRequest:
         self.ticket = ticket  # its position in the order of arrival
         self.next: list[LockRequest] = []  # newcomers that wait for this request to be granted first
 
-    def holds_up(self, other: "LockRequest") -> bool:
+    def holds_up(self, other: LockRequest) -> bool:
         """Whether the two requests conflict: one is for a range, the other for writing a key in that range."""
         if isinstance(self.what, tuple):
             low, high = self.what

@@ -49,7 +49,7 @@ class NotReplicated(Exception):
     """A commit's wait for the synchronous standby was cancelled. PostgreSQL reports success, with a warning."""
 
 
-def _connect(**options: Any) -> "psycopg.Connection[Any]":
+def _connect(**options: Any) -> psycopg.Connection[Any]:
     """Raises ConnectionRefusedError if nothing listens, by which the probe notices that a primary has stopped."""
     try:
         return psycopg.connect(**options)
@@ -181,6 +181,6 @@ class PostgresConnection(Connection):
             raise NotReplicated(self._warning)
         return cursor.fetchall() if cursor.description else []
 
-    def _note(self, notice: "errors.Diagnostic") -> None:
+    def _note(self, notice: errors.Diagnostic) -> None:
         if notice.source_function == "SyncRepWaitForLSN":  # its text depends on the server's language
             self._warning = notice.message_primary

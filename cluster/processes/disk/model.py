@@ -212,7 +212,7 @@ class Disk:
                 return path.stat().st_size > 0
             with opened(path, os.O_RDONLY) as file, self._image(file) as image:
                 return size_of(file) != size_of(image) or any(blocks.differing(file, image, size_of(file)))
-        except (FileNotFoundError, PermissionError):
+        except FileNotFoundError, PermissionError:
             return False
 
     def _is_kept(self, links: list[Path], keep: tuple[str, ...]) -> bool:

@@ -49,7 +49,7 @@ class Flow(NamedTuple):
 
     @classmethod
     @lru_cache(maxsize=4096)  # each frame needs its flow
-    def from_key(cls, key: int) -> "Flow":
+    def from_key(cls, key: int) -> Flow:
         return cls((key >> 32) - 1, key >> 16 & 0xFFFF, key & 0xFFFF)
 
     def key(self) -> int:

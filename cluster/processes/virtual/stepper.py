@@ -214,7 +214,7 @@ class NodeStepper:
         return CannotStep(f"the stepper exited with status {self._process.wait()}")
 
 
-def _end(owner: int, process: "subprocess.Popen[bytes]") -> None:
+def _end(owner: int, process: subprocess.Popen[bytes]) -> None:
     if os.getpid() != owner:  # a forked process has collected its copy
         return
     with process:

@@ -351,7 +351,7 @@ class Fleet:
             silent = self.lookout.silent(silence_ns)
             pending = {reference: pending[reference] for reference in waiting if pending[reference].name not in silent}
 
-    def _wait_for(self, slot: HostSlot, future: "Future[None]", timeout_s: float) -> bool:
+    def _wait_for(self, slot: HostSlot, future: Future[None], timeout_s: float) -> bool:
         """Wait for a task in a host's lane, unless the host can't be reached. Returns False if it took too long."""
         deadline_s = time.monotonic() + timeout_s
         while not wait([future], POLL_EVERY_S).done:

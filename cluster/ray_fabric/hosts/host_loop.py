@@ -63,7 +63,7 @@ class HostLoop(DurableLoop):
         self,
         setup: Setup,
         plan: HostPlan,
-        context: "zmq.Context[zmq.Socket[bytes]]",
+        context: zmq.Context[zmq.Socket[bytes]],
         watched: Watched = None,
         *,
         ip: str = LOOPBACK,

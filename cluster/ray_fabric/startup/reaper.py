@@ -23,7 +23,7 @@ POLL_EVERY_S = 0.1
 PROC = "/proc"
 
 
-def start_reaper(mark: str, folder: str) -> "subprocess.Popen[bytes]":
+def start_reaper(mark: str, folder: str) -> subprocess.Popen[bytes]:
     """Start a reaper for the processes with this mark. It acts when its `stdin` is closed, and then exits."""
     return subprocess.Popen(
         [sys.executable, "-ISE", __file__, mark, folder],
@@ -35,7 +35,7 @@ def start_reaper(mark: str, folder: str) -> "subprocess.Popen[bytes]":
     )
 
 
-def dismiss(guardian: "subprocess.Popen[bytes]") -> None:
+def dismiss(guardian: subprocess.Popen[bytes]) -> None:
     """Signal a clean shutdown to the reaper, and wait until it has cleaned up."""
     guardian.communicate(CLEAN_EXIT)
 

@@ -34,7 +34,7 @@ class TestRun(NamedTuple):
     folder: Path
 
 
-def print_tests(out: "Console", tests: Sequence[TestRun]) -> None:
+def print_tests(out: Console, tests: Sequence[TestRun]) -> None:
     """One line for each earlier run, and the results of the last."""
     for test in tests[:-1]:
         out.print(f"seed {test.summary.seed}: valid")

@@ -129,7 +129,7 @@ def _shown_last(mysteries: Path) -> Path | None:
         return None
     try:
         folder = mysteries / (mysteries / LAST).read_text("utf-8").strip()
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return None
     return folder if (folder / FACTS).is_file() else None
 

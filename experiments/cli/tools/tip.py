@@ -196,7 +196,7 @@ class Progress:
             self.stderr.print(f"{counted(runs, 'run')} of about {max(runs, self.about):,}", soft_wrap=True)
 
 
-def _confirmed(tipping: TippingSearch, outcome: Outcome, store: Path) -> "list[Confirmation]":
+def _confirmed(tipping: TippingSearch, outcome: Outcome, store: Path) -> list[Confirmation]:
     from splitbrain.experiments.tools.capacity.tip.confirm import confirm  # lazy: only --confirm needs it
 
     if outcome.cases[0].is_down:

@@ -83,7 +83,7 @@ def trace(
     return _written(Export(stored, form, from_ns=from_ns, to_ns=to_ns), out, Omissions(incomplete))
 
 
-def _written(export: "Export", out: Path | None, omissions: Omissions) -> Answer:
+def _written(export: Export, out: Path | None, omissions: Omissions) -> Answer:
     """Write a trace to a file. Without `out`, write to standard output, or to a default file if that is a terminal."""
     document: dict[str, Any] = {"run": export.stored.origin.run, "format": export.form}
     lines = export.lines()

@@ -82,7 +82,7 @@ class Finding(NamedTuple):
         difference = 0 if self.measure else abs((side_value or 0) - (baseline_value or 0))
         return not self.is_confirmed, not self.is_of_safety, -self.size, -difference, self.label
 
-    def of_minority(self, minority: Minority | None, letter: str, number: Callable[[float], str]) -> "Finding":
+    def of_minority(self, minority: Minority | None, letter: str, number: Callable[[float], str]) -> Finding:
         """The finding with the values of the few seeds that it rests on, if it does. `number` formats one value."""
         if minority is None or number(minority.a) == number(minority.b):
             return self

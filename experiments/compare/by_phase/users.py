@@ -52,7 +52,7 @@ class PhaseUsers(NamedTuple):
         return str(MetricName(name).with_labels(**labels))
 
     @property
-    def larger_groups(self) -> set["PhaseUsers"]:
+    def larger_groups(self) -> set[PhaseUsers]:
         """The larger groups that this one is a part of, in the same phase."""
         all_users = PhaseUsers(ALL_REGIONS, ALL_FUNCTIONS, self.phase)
         return {self._replace(region=ALL_REGIONS), self._replace(function=ALL_FUNCTIONS), all_users} - {self}

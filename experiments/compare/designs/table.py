@@ -62,12 +62,12 @@ class DesignTable(NamedTuple):
             return ShortNames(corner, tuple(map(_joined_values, texts_by_row)))
         return ShortNames("", titles)
 
-    def with_tags(self) -> "DesignTable":
+    def with_tags(self) -> DesignTable:
         """The table for a screen, in which tags follow the titles. Data has none: scripts look rows up by title."""
         rows = (row._replace(title=with_tag(row.title, row.tag), tag="") for row in self.rows)
         return self._replace(rows=tuple(rows))
 
-    def with_rows(self, indexes: Sequence[int]) -> "DesignTable":
+    def with_rows(self, indexes: Sequence[int]) -> DesignTable:
         """The table with only these rows, in this order."""
 
         def chosen(values: Sequence[T]) -> tuple[T, ...]:

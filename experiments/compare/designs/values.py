@@ -64,7 +64,7 @@ class Value(NamedTuple):
     def whole_text(self) -> str:
         return f"{self.text} ({self.whole_note})" if self.whole_note else self.text
 
-    def noted(self, note: str) -> "Value":
+    def noted(self, note: str) -> Value:
         """A copy with a further note, which may be empty."""
         if self.note and note:
             return self._replace(note=f"{self.note}, {note}")

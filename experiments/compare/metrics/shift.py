@@ -78,7 +78,7 @@ def percentiles_ms(run: StoredRun) -> dict[int, float]:
     return percentiles
 
 
-def _latencies_ns(path: str, warm_up_ns: int) -> "NDArray[np.int64]":
+def _latencies_ns(path: str, warm_up_ns: int) -> NDArray[np.int64]:
     """The latencies of answered operations from their intended start, sorted."""
     import duckdb  # lazy: a verdict does not need it
 

@@ -251,7 +251,7 @@ class Matched(NamedTuple):
         """Whether equal sides would give equal results, because the runs are repeatable and have the same seeds."""
         return self.paired and all(is_repeatable(run.plan) for run in (*self.a, *self.b))
 
-    def for_performance(self) -> "Matched":
+    def for_performance(self) -> Matched:
         """The runs on which performance is tested: without those of too small a machine, if enough seeds remain.
 
         One such run among many good ones is an outlier, which would hide a change that all the others show.

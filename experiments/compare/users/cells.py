@@ -38,7 +38,7 @@ class Cells:
     """
 
     def __init__(
-        self, sides: Mapping[str, Sequence[StoredRun]], tables: Mapping[str, Table], without_lag: "Cells | None" = None
+        self, sides: Mapping[str, Sequence[StoredRun]], tables: Mapping[str, Table], without_lag: Cells | None = None
     ) -> None:
         self.sides = sides
         self.runs = [run for runs in sides.values() for run in runs]

@@ -55,7 +55,7 @@ class Period:
         when = "during" if "during" in self.stages else "after"
         return f"{when}={self.fault or 'faults'}"
 
-    def contains(self, window: "Period") -> bool:
+    def contains(self, window: Period) -> bool:
         """Whether this is a joined period, and `window` a single one within it."""
         if not self.is_joined or window.is_joined:
             return False

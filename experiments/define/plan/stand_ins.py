@@ -75,7 +75,7 @@ class Program:
         self._modules: dict[str, Module | None] = {}
         self.is_exact = True  # whether all stand-ins read so far behave like the loaded classes
 
-    def module(self, name: str) -> "Module | None":
+    def module(self, name: str) -> Module | None:
         """The module of this name; None if it is not one of the program's files."""
         if name not in self._modules:
             text = self._text_of(name)
@@ -104,7 +104,7 @@ class Module:
             for index, statement in enumerate(self._statements):
                 for bound in _bound_by(statement):
                     self._bindings.setdefault(bound, []).append(index)
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
+        except SyntaxError, ValueError, RecursionError, MemoryError:
             self._bindings.clear()
 
     def named(self, name: str, before: int | None = None) -> Any:

@@ -140,7 +140,7 @@ def _fault_of(step: Step, plan: Plan | None) -> Fault | None:
     try:
         kind = stand_in(plan, step.fault or "", Fault)
         return fault_of(step) if kind is None else settings_from(step.settings, kind)
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None
 
 

@@ -45,7 +45,7 @@ class Tree:
     """A value: a scalar, a list or a mapping of trees."""
 
     mark: Mark
-    value: "Scalar | list[Tree] | dict[str, Tree]"
+    value: Scalar | list[Tree] | dict[str, Tree]
     keys: dict[str, Mark] = field(default_factory=dict)  # the positions of a mapping's keys, or a list's removals
     is_dotted: bool = field(default=False, compare=False)  # whether a mapping was written as part of a dotted path
     warning: tuple[Mark, str] | None = field(default=None, compare=False)  # on the override that made this mapping

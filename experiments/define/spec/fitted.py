@@ -169,5 +169,5 @@ def valid_systems(file: ExperimentFile) -> tuple[ChosenSystem, ...]:
     """The systems that a file's chaos is fitted to; () if a system is invalid, which other checks report."""
     try:
         return tuple(systems_of(file).values())
-    except (AttributeError, ValueError):
+    except AttributeError, ValueError:
         return ()

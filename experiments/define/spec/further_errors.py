@@ -53,7 +53,7 @@ def _remove_value(plain: Any, path: Path) -> bool:
     for part in path[:-1]:
         try:
             plain = plain[part]
-        except (KeyError, IndexError, TypeError):
+        except KeyError, IndexError, TypeError:
             return False
     if not isinstance(plain, dict) or not path or path[-1] not in plain:
         return False

@@ -24,7 +24,7 @@ class Mistake(NamedTuple):
     path: Path
     message: str
     guesses: tuple[Any, ...] = ()  # values that may have been meant, the likeliest first
-    known: "Mapping[str, Kind]" = {}  # for an unknown key: those of its mapping
+    known: Mapping[str, Kind] = {}  # for an unknown key: those of its mapping
     lists_choices: bool = False
 
 

@@ -100,7 +100,7 @@ def _profile_of_distribution(trip: Distribution) -> Profile:
     )
 
 
-def written_profile(rtt_ns: "Matrix", source: str = HERE) -> Profile:
+def written_profile(rtt_ns: Matrix, source: str = HERE) -> Profile:
     """Build a profile from round-trip times that the user gives.
 
     If one direction is missing, the other is used for both. A region's trip to itself is the trip inside that region.

@@ -73,7 +73,7 @@ def _text_of(module_name: str) -> str:
     try:
         module = sys.modules[module_name]
         return module.__source__.text if hasattr(module, "__source__") else inspect.getsource(module)
-    except (KeyError, OSError, TypeError):
+    except KeyError, OSError, TypeError:
         return ""
 
 

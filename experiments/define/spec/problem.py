@@ -38,7 +38,7 @@ class InvalidFile(Exception):
         self.problems = tuple(sorted(dict.fromkeys(shown), key=lambda problem: (problem.file, problem.line)))
         super().__init__("; ".join(problem.message for problem in self.problems))
 
-    def __reduce__(self) -> tuple[type["InvalidFile"], tuple[tuple[Problem, ...]]]:
+    def __reduce__(self) -> tuple[type[InvalidFile], tuple[tuple[Problem, ...]]]:
         """Support pickling, so that a worker process can return the error."""
         return InvalidFile, (self.problems,)
 

@@ -157,6 +157,6 @@ def file_in(folder: Path, name: str) -> Path | None:
             path = folder / unicodedata.normalize(form, name)
             if path.resolve().is_file():
                 return path
-        except (OSError, ValueError, RuntimeError):  # name too long, invalid characters, or a symlink loop
+        except OSError, ValueError, RuntimeError:  # name too long, invalid characters, or a symlink loop
             return None
     return None

@@ -68,7 +68,7 @@ def _targets(path: Path, step: Any) -> Iterator[tuple[Path, str]]:
         return
     try:
         fault = fault_of_step(step)
-    except (NoSuchClass, WrongSettings):  # other checks report these
+    except NoSuchClass, WrongSettings:  # other checks report these
         return
     for field, word in targets_in(fault):
         yield (*path, faults[0] if faults else "with", file_key(field)), word

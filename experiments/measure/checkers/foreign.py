@@ -284,6 +284,6 @@ def _as_option(value: Any) -> str:
     if isinstance(value, str) and value != "nil":
         try:
             json.loads(value)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return value
     return msgspec.json.encode(value).decode()

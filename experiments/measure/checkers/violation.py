@@ -87,7 +87,7 @@ def bounded(violation: Violation) -> Violation:
 def _is_storable(value: Any) -> bool:
     try:
         return len(msgspec.json.encode(value)) <= MOST_CHARACTERS
-    except (TypeError, ValueError, RecursionError):
+    except TypeError, ValueError, RecursionError:
         return False
 
 

@@ -96,8 +96,8 @@ class Arithmetic(NamedTuple):
     """A sum, difference, product or quotient."""
 
     operator: str
-    left: "Expression"
-    right: "Expression"
+    left: Expression
+    right: Expression
     dimension: Dimension
 
 

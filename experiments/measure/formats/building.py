@@ -41,7 +41,7 @@ class Rows:
         self.server: Sequence[Any] = []  # names or numbers; may be empty if there are none
         self.timed = True  # False: the times are only positions in the file's order of events
 
-    def only(self, rows: Sequence[int]) -> "Rows":
+    def only(self, rows: Sequence[int]) -> Rows:
         """Keep only the rows with these indexes, in place. Returns self."""
         if len(rows) < len(self.line):
             for name in set(self.__slots__) - {"timed"}:

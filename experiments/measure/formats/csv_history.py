@@ -162,6 +162,6 @@ def value_of(cell: str) -> Any:
     try:
         value = ast.literal_eval(cell) if cell[:1] in OPENING else cell
         freeze(value)  # Python has literals that no history has, such as [...] and [1j]
-    except (ValueError, TypeError, SyntaxError, RecursionError, MemoryError):
+    except ValueError, TypeError, SyntaxError, RecursionError, MemoryError:
         return cell
     return value

@@ -69,7 +69,7 @@ class Lines:
         """Decode all lines of a chunk; None if they must be parsed one by one."""
         try:
             rows = self._rows(chunk.data)
-        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
             return None
         if rows is None or chunk.ends - len(rows) not in (0, -1):
             return None

@@ -49,7 +49,7 @@ def _lost_at_stores(sample: Sample) -> int:
     return sum(lost_to_older(history, since_ns=run.warm_up_ns) for history in stores.values())
 
 
-def _lost_of_key(steps: list["Step"], writers: dict[tuple[str, object], "Step"], since_ns: int) -> int:
+def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step], since_ns: int) -> int:
     """The number of writes that began after an older write ended, and ended before a read that still returns it."""
     ends = [
         (read.invoke_ns, shown.return_ns)

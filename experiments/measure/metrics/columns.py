@@ -35,26 +35,26 @@ class Columns:
     """Operations in the order of their history."""
 
     functions: tuple[str, ...]
-    node: "NDArray[np.int32]"  # the client node
-    function: "NDArray[np.int16]"  # index into `functions`
-    outcome: "NDArray[np.int8]"  # index into OUTCOMES
-    intended_ns: "NDArray[np.int64]"
-    invoke_ns: "NDArray[np.int64]"
-    return_ns: "NDArray[np.int64]"
-    ended_ns: "NDArray[np.int64]"
-    answered: "NDArray[np.bool_]"
-    rejected: "NDArray[np.bool_]"  # a server refused it
+    node: NDArray[np.int32]  # the client node
+    function: NDArray[np.int16]  # index into `functions`
+    outcome: NDArray[np.int8]  # index into OUTCOMES
+    intended_ns: NDArray[np.int64]
+    invoke_ns: NDArray[np.int64]
+    return_ns: NDArray[np.int64]
+    ended_ns: NDArray[np.int64]
+    answered: NDArray[np.bool_]
+    rejected: NDArray[np.bool_]  # a server refused it
 
     def __len__(self) -> int:
         return len(self.node)
 
-    def where(self, chosen: "NDArray[np.bool_]") -> "Columns":
+    def where(self, chosen: NDArray[np.bool_]) -> Columns:
         """The operations that the mask selects."""
         if chosen.all():
             return self
         return Columns(self.functions, *(getattr(self, name)[chosen] for name in ARRAYS))
 
-    def of(self, topology: Topology, region: str | None, function: str | None) -> "Columns":
+    def of(self, topology: Topology, region: str | None, function: str | None) -> Columns:
         """The operations of the clients of one region, of one function, of both or of all."""
         import numpy as np
 
@@ -68,7 +68,7 @@ class Columns:
             chosen &= self.function == number
         return self.where(chosen)
 
-    def since(self, begin_ns: int) -> "Columns":
+    def since(self, begin_ns: int) -> Columns:
         """The operations whose intended start is at or after `begin_ns`."""
         return self.where(self.intended_ns >= begin_ns)
 

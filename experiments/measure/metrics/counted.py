@@ -113,7 +113,7 @@ class CountedColumns:
         return SendWaits(int(waits_ns.sum()), int(waits_ns.max(initial=0)))
 
     @cached_property
-    def _latencies_ns(self) -> "NDArray[np.int64]":
+    def _latencies_ns(self) -> NDArray[np.int64]:
         import numpy as np
 
         operations = self._operations
@@ -152,7 +152,7 @@ class Grid:
             self._open_ns[cell] += int(open_ns or 0)
             self._latencies_ns[cell] += int(took_ns or 0) if answered else 0
 
-    def group(self, region: str | None, function: str | None) -> "CountedGroup":
+    def group(self, region: str | None, function: str | None) -> CountedGroup:
         """The counts for one region, one function, both, or (with two Nones) all operations."""
         cells = tuple(cell for cell in self.ends if region in (None, cell.region) and function in (None, cell.function))
         if cells not in self._groups:

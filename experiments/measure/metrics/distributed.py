@@ -73,7 +73,7 @@ def _partial_reads(sample: Sample) -> int | None:
     return len(partial_reads) if reads else None
 
 
-def _require_constant_totals(reads: Sequence["Read"], transfers: Sequence[Operation]) -> None:
+def _require_constant_totals(reads: Sequence[Read], transfers: Sequence[Operation]) -> None:
     """Raise NoValue if even a complete transfer changes the total of the accounts that a read covers."""
     read_with: dict[str, set[tuple[str, ...]]] = defaultdict(set)
     for accounts in {tuple(read.balances) for read in reads}:

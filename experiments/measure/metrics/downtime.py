@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 @once_per_history
-def table_of(run: Recording) -> "Table":
+def table_of(run: Recording) -> Table:
     """The table of what a run's users saw."""
     return table_with(run, stale_arrivals(run))
 
@@ -38,7 +38,7 @@ def stale_arrivals(run: Recording, chosen: Callable[[list[Operation]], Iterable[
     return stale
 
 
-def table_with(run: Recording, stale: Mapping[Arrival, int]) -> "Table":
+def table_with(run: Recording, stale: Mapping[Arrival, int]) -> Table:
     """The table of a run whose stale reads are known. It reads no event, key or value."""
     from splitbrain.experiments.measure.users.requests import (  # lazy: they import numpy
         closed_loops_of,

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.measure.checkers.final_state.delivered import Effects
 
 
-def _effects(sample: Sample) -> list["Effects | None"]:
+def _effects(sample: Sample) -> list[Effects | None]:
     """The message effects of each connected set of services, over the whole run, like the checker `delivered`."""
     from splitbrain.experiments.measure.checkers.final_state.delivered import (
         effects_in,  # lazy: only for message queues
@@ -25,7 +25,7 @@ def _effects(sample: Sample) -> list["Effects | None"]:
     return [effects_in(history, run=system.recording) for history, system in sent if history]
 
 
-def _of_effects(count: Callable[["Effects"], int]) -> Callable[[Sample], float | None]:
+def _of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | None]:
     """Build a metric that sums `count` over the effects; it is None in runs without messages."""
     return lambda sample: total([None if effects is None else count(effects) for effects in _effects(sample)])
 

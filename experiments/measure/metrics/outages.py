@@ -39,7 +39,7 @@ class OperationTimes(NamedTuple):
     ok: bool = False
 
     @classmethod
-    def of_unsent(cls, operation: Unsent) -> "OperationTimes":
+    def of_unsent(cls, operation: Unsent) -> OperationTimes:
         """An operation that was never sent counts as one that failed when it was due."""
         return cls(operation.node, operation.intended_ns, operation.intended_ns, answered=False)
 
@@ -49,11 +49,11 @@ class Batch(NamedTuple):
 
     intended_ns: Times
     ended_ns: Times  # NEVER: it did not end
-    answered: "NDArray[np.bool_]"
-    ok: "NDArray[np.bool_]"
+    answered: NDArray[np.bool_]
+    ok: NDArray[np.bool_]
 
     @classmethod
-    def of(cls, rows: Sequence[OperationTimes]) -> "Batch":
+    def of(cls, rows: Sequence[OperationTimes]) -> Batch:
         """The columns of these operations."""
         import numpy as np
 
@@ -64,17 +64,17 @@ class Batch(NamedTuple):
             np.array([row.ok for row in rows], dtype=np.bool_),
         )
 
-    def joined(self, other: "Batch") -> "Batch":
+    def joined(self, other: Batch) -> Batch:
         """These operations, followed by the others."""
         import numpy as np
 
         return Batch._make(map(np.append, self, other))
 
-    def where(self, chosen: "NDArray[Any] | slice") -> "Batch":
+    def where(self, chosen: NDArray[Any] | slice) -> Batch:
         """The operations that a mask, an order or a slice selects."""
         return Batch._make(column[chosen] for column in self)
 
-    def sorted_by(self, times_ns: Times) -> "Batch":
+    def sorted_by(self, times_ns: Times) -> Batch:
         """The operations in the order of one of their columns; the sort is stable."""
         return self.where(times_ns.argsort(kind="stable"))
 
@@ -83,11 +83,11 @@ class Ends(NamedTuple):
     """Each moment at which operations ended, in order, with the data that outages are computed from."""
 
     at_ns: Times
-    answered: "NDArray[np.bool_]"  # whether one of them was answered
+    answered: NDArray[np.bool_]  # whether one of them was answered
     waits_ns: Times  # the earliest intended start of the operations that end later
 
     @classmethod
-    def of(cls, batch: Batch, later_ns: int) -> "Ends":
+    def of(cls, batch: Batch, later_ns: int) -> Ends:
         """Build from a batch sorted by end. `later_ns` is the earliest intended start of all that end after it."""
         import numpy as np
 
@@ -148,7 +148,7 @@ class ServedBatches(ABC):
 
     @property
     @abstractmethod
-    def of_node(self) -> Mapping[NodeId, "ServedBatches"]:
+    def of_node(self) -> Mapping[NodeId, ServedBatches]:
         """The operations of each client node, by ascending node."""
 
     def oks_in(self, spans: Sequence[Span]) -> list[int]:
@@ -227,14 +227,14 @@ class ServedColumns(ServedBatches):
         self._all = Batch.of(rows)
 
     @classmethod
-    def of(cls, operations: Columns, unsent: Iterable[Unsent] = ()) -> "ServedColumns":
+    def of(cls, operations: Columns, unsent: Iterable[Unsent] = ()) -> ServedColumns:
         """Build it from the columns of the operations that were sent, and those that were not."""
         ok = operations.outcome == OUTCOMES.index("ok")
         sent = Batch(operations.intended_ns, operations.ended_ns, operations.answered, ok)
         return cls.of_batch(operations.node, sent, unsent)
 
     @classmethod
-    def of_batch(cls, node: "NDArray[np.int32]", sent: Batch, unsent: Iterable[Unsent]) -> "ServedColumns":
+    def of_batch(cls, node: NDArray[np.int32], sent: Batch, unsent: Iterable[Unsent]) -> ServedColumns:
         """Build it from the operations that were sent, with the client node of each, and those that were not."""
         import numpy as np
 
@@ -242,7 +242,7 @@ class ServedColumns(ServedBatches):
         return cls._of(np.append(node, more._node), sent.joined(more._all))
 
     @staticmethod
-    def _of(node: "NDArray[np.int32]", operations: Batch) -> "ServedColumns":
+    def _of(node: NDArray[np.int32], operations: Batch) -> ServedColumns:
         served = ServedColumns(())
         served._node, served._all = node, operations
         return served

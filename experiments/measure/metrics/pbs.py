@@ -34,7 +34,7 @@ class Quorum(NamedTuple):
     w: int
 
 
-def one_way_ns(trips_ns: "Sequence[int] | Floats") -> Floats:
+def one_way_ns(trips_ns: Sequence[int] | Floats) -> Floats:
     """Split each round trip into two one-way delays. Assumes independent directions with one distribution.
 
     Halves would be wrong for a long tail, where a slow trip is mostly slow in one direction. So expectation

@@ -99,7 +99,7 @@ class Sample:
         return [row for row in rows if row.asked and self.fault in (None, row.fault)]
 
     @cached_property
-    def recoveries_ns(self) -> "NDArray[np.int64]":
+    def recoveries_ns(self) -> NDArray[np.int64]:
         """The recovery times, sorted."""
         return sorted_ns(row.recovery_ns for row in self.recoveries)
 
@@ -145,21 +145,21 @@ class Sample:
         return deposals(self.beliefs, self.recording.faults, stops, topology=self.recording.topology)
 
     @cached_property
-    def reelections_ns(self) -> "NDArray[np.int64]":
+    def reelections_ns(self) -> NDArray[np.int64]:
         return sorted_ns([deposal.successor.start_ns - deposal.at_ns for deposal in self._deposals])
 
     @cached_property
-    def after_cuts_ns(self) -> "list[NDArray[np.int64]]":
+    def after_cuts_ns(self) -> list[NDArray[np.int64]]:
         """The times that leaders took to step down when they were cut off, and to rejoin after the heal."""
         return [sorted_ns(times_ns) for times_ns in after_cuts_ns(self._deposals, self.recording.events)]
 
     @property
-    def systems(self) -> "list[Sample]":
+    def systems(self) -> list[Sample]:
         """One sample for each set of connected services, since each has its own keys. Each gets all of the events."""
         return self._unconnected or [self]
 
     @cached_property
-    def _unconnected(self) -> "list[Sample]":
+    def _unconnected(self) -> list[Sample]:
         parts = {} if self.recording.topology.focus else by_connected_services(self.recording)
         return [Sample(part, after_warm_up(part)) for part in parts.values()]
 

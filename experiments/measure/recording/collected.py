@@ -26,7 +26,7 @@ COLUMNS = f"""process, node::INTEGER AS node, region, workload, function, key, v
 class TemporaryHistory(LongHistory):
     """A history in a temporary file, which is deleted when the last view of it is gone."""
 
-    def __init__(self, folder: "tempfile.TemporaryDirectory[str]", path: Path, count: int) -> None:
+    def __init__(self, folder: tempfile.TemporaryDirectory[str], path: Path, count: int) -> None:
         super().__init__(path, count)
         self._folder = folder
 
@@ -90,7 +90,7 @@ class OperationCollector:
             part.unlink()
         return TemporaryHistory(self._open_folder(), path, len(others) + self._count)
 
-    def _open_folder(self) -> "tempfile.TemporaryDirectory[str]":
+    def _open_folder(self) -> tempfile.TemporaryDirectory[str]:
         self._folder = self._folder or tempfile.TemporaryDirectory(prefix="splitbrain-calls-")
         return self._folder
 

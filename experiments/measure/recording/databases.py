@@ -33,7 +33,7 @@ class SmallDatabase:
             "SET enable_external_file_cache = false"  # the operating system caches these files anyway
         )
 
-    def cursor(self) -> "duckdb.DuckDBPyConnection":
+    def cursor(self) -> duckdb.DuckDBPyConnection:
         """A new connection to the same database."""
         return _ordered_cursor(self._connection)
 
@@ -43,7 +43,7 @@ class SmallDatabase:
 
 
 @contextmanager
-def small_connection() -> "Iterator[duckdb.DuckDBPyConnection]":
+def small_connection() -> Iterator[duckdb.DuckDBPyConnection]:
     """A connection to a new database with a low memory limit."""
     database = SmallDatabase()
     try:
@@ -53,7 +53,7 @@ def small_connection() -> "Iterator[duckdb.DuckDBPyConnection]":
 
 
 @cache
-def _short_database(process: int) -> "duckdb.DuckDBPyConnection":
+def _short_database(process: int) -> duckdb.DuckDBPyConnection:
     """The database for short queries, one per process: a forked process can't use its parent's."""
     import duckdb
 
@@ -61,7 +61,7 @@ def _short_database(process: int) -> "duckdb.DuckDBPyConnection":
     return database.execute("SET enable_external_file_cache = false")
 
 
-def short_connection() -> "duckdb.DuckDBPyConnection":
+def short_connection() -> duckdb.DuckDBPyConnection:
     """A connection for short queries; close it afterwards. Rows keep their order.
 
     All such connections of a process share one database, because opening another takes longer than such a query. So
@@ -70,12 +70,12 @@ def short_connection() -> "duckdb.DuckDBPyConnection":
     return _ordered_cursor(_short_database(os.getpid()))
 
 
-def _ordered_cursor(database: "duckdb.DuckDBPyConnection") -> "duckdb.DuckDBPyConnection":
+def _ordered_cursor(database: duckdb.DuckDBPyConnection) -> duckdb.DuckDBPyConnection:
     """A new connection to the database, on which a filter does not reorder rows."""
     return database.cursor().execute("SET enable_caching_operators = false")
 
 
-def connection_for(path: Path) -> "AbstractContextManager[duckdb.DuckDBPyConnection]":
+def connection_for(path: Path) -> AbstractContextManager[duckdb.DuckDBPyConnection]:
     """A connection for reading this file, with a low memory limit if the file is large."""
     return small_connection() if _is_large(path) else short_connection()
 

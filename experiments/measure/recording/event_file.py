@@ -45,7 +45,7 @@ class EventFile:
             yield from (entry for entry in self.journal() if kinds is None or type(entry[2]) in kinds)
 
     @cached_property
-    def _copy(self) -> "_Copy | None":
+    def _copy(self) -> _Copy | None:
         try:
             return _Copy(self.journal())
         except OSError:

@@ -83,7 +83,7 @@ class LongHistory(Sequence[Operation]):
             return next(self.placed("place = ?", place % self._count)).operation
         return next(operation for number, operation in enumerate(self) if number == place % self._count)
 
-    def only(self, where: str, *values: Any) -> "LongHistory":
+    def only(self, where: str, *values: Any) -> LongHistory:
         """A view of the operations that match an SQL condition on the file's columns."""
         ((count,),) = self.ask(f"SELECT count(*) FROM history WHERE {where}", *values)
         part = copy(self)
@@ -102,7 +102,7 @@ class LongHistory(Sequence[Operation]):
             while rows := result.fetchmany(ROWS):
                 yield from rows
 
-    def arrays(self, query: str, *values: Any) -> "dict[str, NDArray[Any]]":
+    def arrays(self, query: str, *values: Any) -> dict[str, NDArray[Any]]:
         """Like `ask`, but returns the whole result in memory, one array per column."""
         with self._execute(query, values) as result:
             return result.fetchnumpy()
@@ -123,7 +123,7 @@ class LongHistory(Sequence[Operation]):
             connection.execute(f"COPY ({rows}) TO {parquet.quoted(str(path))} (FORMAT parquet)", values)
 
     @contextmanager
-    def _execute(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
+    def _execute(self, query: str, values: Sequence[Any]) -> Iterator[duckdb.DuckDBPyConnection]:
         rows, view_values = self._rows()
         with self._file.database.cursor() as connection:
             yield connection.execute(f"WITH history AS ({rows}) {query}", [*view_values, *values])
@@ -138,7 +138,7 @@ class LongHistory(Sequence[Operation]):
         """The query for all rows with `place`, and the file that is its parameter."""
         return NUMBERED, self._file.begin_query()
 
-    def pieces(self) -> Iterator["Piece"]:
+    def pieces(self) -> Iterator[Piece]:
         """Split the operations by key into pieces: as many keys as fit in memory, or one key that is larger.
 
         Keys come in the order of their first operation. However many pieces there are, the file is read a fixed number
@@ -147,7 +147,7 @@ class LongHistory(Sequence[Operation]):
         pieces = list(self._batches())
         return iter(pieces if len(pieces) <= FEW_PIECES else self._partitioned(pieces))
 
-    def _batches(self) -> Iterator["Piece"]:
+    def _batches(self) -> Iterator[Piece]:
         sizes = self.ask("SELECT key, count(*), min(place) AS first FROM history GROUP BY key ORDER BY first")
         keys: list[str] = []
         count = 0
@@ -160,7 +160,7 @@ class LongHistory(Sequence[Operation]):
         if keys:
             yield Piece(self, tuple(keys), count)
 
-    def _partitioned(self, pieces: list["Piece"]) -> list["Piece"]:
+    def _partitioned(self, pieces: list[Piece]) -> list[Piece]:
         """The same pieces, each with a separate file if there is room for that."""
         import duckdb
 
@@ -168,7 +168,7 @@ class LongHistory(Sequence[Operation]):
 
         try:
             files = Partitions(*self._rows(), [piece.keys for piece in pieces])
-        except (duckdb.Error, OSError):  # each piece then reads the whole file, which is only slower
+        except duckdb.Error, OSError:  # each piece then reads the whole file, which is only slower
             return pieces
         return [
             Piece(_Partition(self, files, number, piece.count), piece.keys, piece.count)
@@ -179,7 +179,7 @@ class LongHistory(Sequence[Operation]):
 class _Partition(LongHistory):
     """The operations of some keys in a temporary file, with their indexes in the whole history."""
 
-    def __init__(self, whole: LongHistory, files: "Partitions", number: int, count: int) -> None:
+    def __init__(self, whole: LongHistory, files: Partitions, number: int, count: int) -> None:
         super().__init__(files.paths[number], count)
         self._where = (
             "place IS NOT NULL"  # not "true", which would mean that an operation's index in this view is its `place`
@@ -205,7 +205,7 @@ class Piece:
         return self.count > HELD
 
     @classmethod
-    def all_of(cls, history: LongHistory) -> "Piece":
+    def all_of(cls, history: LongHistory) -> Piece:
         """A piece with all keys of a history."""
         keys = tuple(key for (key,) in history.ask("SELECT DISTINCT key FROM history ORDER BY key"))
         return cls(history, keys, len(history))

@@ -68,7 +68,7 @@ class LazyEvents(Sequence[Observed], IndexedEvents):
             return (observed for _, observed in heapq.merge(*rare, key=lambda pair: pair[0]))
         return self._kept(self._file.read(kinds))
 
-    def held_if_few(self) -> "HeldEvents | LazyEvents":
+    def held_if_few(self) -> HeldEvents | LazyEvents:
         """All events in memory, if there are at most MANY; the journal is read again only if a kind is frequent."""
         if len(self) > MANY:
             return self
@@ -77,7 +77,7 @@ class LazyEvents(Sequence[Observed], IndexedEvents):
             return HeldEvents(self._kept(self._file.journal()))
         return HeldEvents(observed for _, observed in sorted(chain.from_iterable(rare), key=itemgetter(0)))
 
-    def only(self, keep: Callable[[Observed], bool]) -> "LazyEvents":
+    def only(self, keep: Callable[[Observed], bool]) -> LazyEvents:
         """The events for which `keep` returns true."""
         rare = {
             kind: None if events is None else [pair for pair in events if keep(pair[1])]

@@ -18,7 +18,7 @@ _ENDS = re.compile(r"(?:, (incoming|outgoing))?(?: with (\S+))?$")
 TIMEOUT_WORDS = ("timeout", "session", "lease", "idle", "patience", "visibility", "transaction", "lag", "ask", "pause")
 
 
-def sides(fault: "FaultRecord") -> Sides | None:
+def sides(fault: FaultRecord) -> Sides | None:
     """The sides that a partition's description names."""
     match fault.fault, fault.detail.split():
         case "partition", [first, "|" | "-x->" | "<-x-" as sign, second, *more]:
@@ -27,7 +27,7 @@ def sides(fault: "FaultRecord") -> Sides | None:
     return None
 
 
-def links(fault: "FaultRecord", topology: Topology) -> list[LinkEnds]:
+def links(fault: FaultRecord, topology: Topology) -> list[LinkEnds]:
     """The links that the description of a built-in fault on links names."""
     nodes, everyone = frozenset(fault.nodes), frozenset(range(len(topology.regions)))
 
@@ -56,7 +56,7 @@ def _beyond_majority(server: NodeId, topology: Topology) -> frozenset[NodeId]:
     return frozenset(peer for peer in peers if near < (peer - server) % len(peers) < len(peers) - near)
 
 
-def hinders_clients(fault: "FaultRecord", callers: set[NodeId], topology: Topology) -> bool:
+def hinders_clients(fault: FaultRecord, callers: set[NodeId], topology: Topology) -> bool:
     """Whether a fault is aimed at these client nodes, by the names in its description."""
     named = set(re.split("[ ,]", fault.detail))
     if callers.isdisjoint(fault.nodes) and named.isdisjoint(map(topology.name, callers)):

@@ -43,7 +43,7 @@ class Partitions:
             delete()
             raise
 
-    def _in_order(self, connection: "duckdb.DuckDBPyConnection", number: int) -> Path:
+    def _in_order(self, connection: duckdb.DuckDBPyConnection, number: int) -> Path:
         """One file with the rows of a batch, ordered by `place`.
 
         DuckDB usually writes them so, but does not promise it.

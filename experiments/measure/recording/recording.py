@@ -193,11 +193,11 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
     stored_verdicts: Mapping[str, Any] | None = None  # by checker, if the user's files must not be loaded
     own: OwnFunctions = OwnFunctions()
-    known_of: dict[str, "ServiceInfo"] = {}  # by service, if there are several
+    known_of: dict[str, ServiceInfo] = {}  # by service, if there are several
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     reaches: Reaches | None = None  # the same by node, so that a service's view needs no pass over the journal
-    counts: "ServiceCounts | None" = None  # set in a service's view; None: count from `events`
-    whole: "Recording | None" = None  # in a service's view: the recording of all services
+    counts: ServiceCounts | None = None  # set in a service's view; None: count from `events`
+    whole: Recording | None = None  # in a service's view: the recording of all services
     all_workloads: Sequence[Operation] | None = None  # in a workload's view: the history of all workloads
     final: FinalRecord | None = None  # None: it has no final phase
     reads_may_meet_writes: bool = True  # False if its workloads read no key that one of them may write

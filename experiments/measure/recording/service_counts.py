@@ -16,8 +16,8 @@ class ServiceCounts(msgspec.Struct):
     calls_made: int = 0
     retries: int = 0  # requests to it that were sent once more ...
     retries_of_clients: int = 0  # ... by clients alone
-    waited_ns: "array[int]" = msgspec.field(default_factory=lambda: array("q"))  # for a worker, by request
-    worked_ns: "array[int]" = msgspec.field(default_factory=lambda: array("q"))
+    waited_ns: array[int] = msgspec.field(default_factory=lambda: array("q"))  # for a worker, by request
+    worked_ns: array[int] = msgspec.field(default_factory=lambda: array("q"))
 
     def take(self, event: Event, *, of_client: bool) -> None:
         """Count one event."""

@@ -12,7 +12,7 @@ class Span(NamedTuple):
     end_ns: int
 
     @classmethod
-    def from_ms(cls, span_ms: tuple[float, float]) -> "Span":
+    def from_ms(cls, span_ms: tuple[float, float]) -> Span:
         """The span that `in_ms` has made."""
         begin_ms, end_ms = span_ms
         return cls(round(begin_ms * 1e6), round(end_ms * 1e6))

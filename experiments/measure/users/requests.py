@@ -61,10 +61,10 @@ class Requests(NamedTuple):
         """An unanswered request waits for ever."""
         return np.where(self.answered, (self.ended_ns - self.due_ns) / 1e6, np.inf)
 
-    def where(self, chosen: slice | NDArray[np.bool_] | NDArray[np.intp]) -> "Requests":
+    def where(self, chosen: slice | NDArray[np.bool_] | NDArray[np.intp]) -> Requests:
         return Requests._make(column[chosen] for column in self)
 
-    def due_in(self, span: Span) -> "Requests":
+    def due_in(self, span: Span) -> Requests:
         return self.where(slice(*self.due_ns.searchsorted(span)))
 
 
@@ -158,7 +158,7 @@ def _unsent_rows(run: Recording, step_ns: int, by_function: Mapping[str, Sequenc
             yield unsent.node, unsent.workload, function, due_ns, ended_ns, 1, False, False, FAILED, None
 
 
-def _from_rows(values: "array[int]", errors: NDArray[np.object_]) -> Requests:
+def _from_rows(values: array[int], errors: NDArray[np.object_]) -> Requests:
     """The requests of the numbers in `_Row`s, with an index for each error. Late ones still count as served."""
     due_ns, ended_ns, counts, answered, is_cut, recorded, codes = np.frombuffer(values, np.int64).reshape(-1, 7).T
     outcomes = np.where((recorded == OK) & (answered == 0), UNKNOWN, recorded).astype(np.int8)

@@ -32,7 +32,7 @@ class Cell(NamedTuple):
     lacks: Sequence[Lack] = ()
     worst_failed: int | None = None  # in any run, if they are far more than the stated ones
     worst_gap: Gap | None = None  # likewise
-    after_heal: "Cell | None" = None  # of a scenario: the answers of its healed periods
+    after_heal: Cell | None = None  # of a scenario: the answers of its healed periods
 
     @property
     def is_as_usual(self) -> bool:
@@ -69,7 +69,7 @@ class Cell(NamedTuple):
         in_outages = sum(sum(time.failed) for time in self.unanswered)
         return in_outages + sum(share.requests for share in self.unusual("failed", "refused"))
 
-    def without_requests(self) -> "Cell":
+    def without_requests(self) -> Cell:
         """Only its numbers, which take little memory."""
         return self._replace(
             periods=(), answer_periods=(), after_heal=self.after_heal and self.after_heal.without_requests()

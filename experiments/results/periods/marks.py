@@ -33,18 +33,18 @@ class Marked(NamedTuple):
     requests: Requests
     counts: Column  # of that kind, at each index
 
-    def where(self, is_chosen: Mask) -> "Marked":
+    def where(self, is_chosen: Mask) -> Marked:
         return Marked(self.period, self.requests.where(is_chosen), self.counts[is_chosen])
 
-    def of(self, users: Collection[UserGroup]) -> "Marked":
+    def of(self, users: Collection[UserGroup]) -> Marked:
         return self.where(self.period.run.is_of(users, self.requests.groups))
 
-    def during(self, span: Span) -> "Marked":
+    def during(self, span: Span) -> Marked:
         """With the requests at its end."""
         return self.where(self.requests.is_during(Span(span.begin_ns, span.end_ns + 1)))
 
     @property
-    def at_end(self) -> "Marked":
+    def at_end(self) -> Marked:
         return self.during(self.period.run.ending)
 
     @property
@@ -56,7 +56,7 @@ class Marked(NamedTuple):
         """The marked requests alone."""
         return self.requests._replace(due=self.counts).where(self.counts > 0)
 
-    def unless_few(self, usual: Tally) -> "Marked":
+    def unless_few(self, usual: Tally) -> Marked:
         """Some answers are always slow. So unless one stalled, this unmarks them if they are few or in one queue."""
         run, slow = self.period.run, self.harmed
         if not len(slow.due):

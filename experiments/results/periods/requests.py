@@ -41,14 +41,14 @@ class Requests(NamedTuple):
     causes: Column  # an index into `Facts.causes`
     outages: Column  # the index of the first outage in which it waited, or NO_OUTAGE
 
-    def where(self, is_chosen: Mask) -> "Requests":
+    def where(self, is_chosen: Mask) -> Requests:
         indexes = is_chosen.nonzero()[0]
         return Requests._make(column[indexes] for column in self)
 
     def is_during(self, span: Span) -> Mask:
         return np.asarray((span.begin_ns <= self.counted_ns) & (self.counted_ns < span.end_ns))
 
-    def during(self, span: Span) -> "Requests":
+    def during(self, span: Span) -> Requests:
         return self.where(self.is_during(span))
 
     @property
@@ -56,7 +56,7 @@ class Requests(NamedTuple):
         return self.due_ns + self.waits_ns
 
     @property
-    def answers(self) -> "Requests":
+    def answers(self) -> Requests:
         return self.where(self.answered > 0)
 
     @property

@@ -43,7 +43,7 @@ class CountedRun:
         self._read, self._read_calm, self._summary = read, read_calm, summary
         self.intervals = intervals_of(facts, plan)
 
-    def unread(self) -> "CountedRun":
+    def unread(self) -> CountedRun:
         """A copy that holds no requests yet. Those of all runs of a large table would not fit into memory."""
         return CountedRun(self.plan, self.facts, self._read, self._read_calm, self._summary, self.least_outage_ns)
 

@@ -71,7 +71,7 @@ def content_of(path: Path) -> Cached | None:
         if checksum != _checksum(path.name, content):
             return None
         return msgspec.msgpack.decode(content, type=Cached)
-    except (OSError, ValueError, msgspec.DecodeError):
+    except OSError, ValueError, msgspec.DecodeError:
         return None
 
 

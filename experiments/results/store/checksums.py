@@ -104,7 +104,7 @@ def _content(folder: Path | str, name: str) -> bytes | None:
     try:
         with open(f"{folder}/{name}", "rb", buffering=0) as file:  # Not `Path`, which would slow `list` down.
             return file.read()
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except OSError as error:
         raise StoreError(f"{folder}/{name} can't be read: {error.strerror or error}") from error

@@ -65,7 +65,7 @@ class Conditions:
         decided = self._decide(condition, terms, self._by_design if by_design else self._as_expectation)
         try:
             return self._matches(condition, decided)
-        except (QueryError, BadRequest):
+        except QueryError, BadRequest:
             check_structure(condition)
         # Only now is each term tried by itself, since that takes a query for each.
         decided |= self._decide(condition, [term for term in terms if term not in decided], self._unless_accepted)

@@ -135,7 +135,7 @@ def _moment_ns(text: str) -> int:
     for form in ("%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
         try:
             return int(time.mktime(time.strptime(text, form))) * 1_000_000_000
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             continue
     try:
         return time.time_ns() - duration_ns(text)

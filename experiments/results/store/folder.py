@@ -105,7 +105,7 @@ class OpenRun:
         write_atomically(self.path / CHECKSUMS, self._first.encoded())
         write_atomically(self.path / CODE, code)
 
-    def __enter__(self) -> "OpenRun":
+    def __enter__(self) -> OpenRun:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:

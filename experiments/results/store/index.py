@@ -380,7 +380,7 @@ def _load(store: Path) -> dict[str, _Cached]:
         if data[:HEAD_BYTES] != _head(data[HEAD_BYTES:]):
             return {}
         return {cached.entry.folder: cached for cached in _index.decode(memoryview(data)[HEAD_BYTES:])}
-    except (OSError, msgspec.DecodeError, RecursionError):
+    except OSError, msgspec.DecodeError, RecursionError:
         return {}
 
 

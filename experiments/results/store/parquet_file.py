@@ -59,7 +59,7 @@ class ParquetFile:
         self._file = path.open("wb")
         self._file.write(MAGIC)
 
-    def __enter__(self) -> "ParquetFile":
+    def __enter__(self) -> ParquetFile:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:

@@ -69,11 +69,11 @@ DRAWN: tuple[type[Event], ...] = (
 """The events that a page shows; a run may have millions of others."""
 
 
-def once_per_source(compute: Callable[["Source"], T]) -> Callable[["Source"], T]:
+def once_per_source(compute: Callable[[Source], T]) -> Callable[[Source], T]:
     """Cache a function of a source: a run's page and its group's charts ask for the same."""
 
     @wraps(compute)
-    def cached(source: "Source") -> T:
+    def cached(source: Source) -> T:
         if source.results is None:
             return compute(source)
         if compute not in source.results:
@@ -106,7 +106,7 @@ class Source(NamedTuple):
         """These columns of the operations for which a condition holds, in the order of the history."""
         return self.connection.execute(f"SELECT {columns} FROM history WHERE {where} ORDER BY place").fetchall()
 
-    def of_clients(self, nodes: Iterable[int], *, numbered_anew: bool) -> "Source":
+    def of_clients(self, nodes: Iterable[int], *, numbered_anew: bool) -> Source:
         """A copy whose `placed` finds only the operations of these client nodes."""
         row_number = "row_number() OVER (ORDER BY place) - 1" if numbered_anew else "place"
         is_theirs = f"list_contains({list(nodes)}, node)"

@@ -253,7 +253,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         return tuple(step for step in self.untested_steps if step not in with_outcome)
 
     @property
-    def beside_harms(self) -> "Summary":
+    def beside_harms(self) -> Summary:
         """For a view with a table of harms: the verdict on the schedule does not repeat a command's outcome."""
         verdict = self.verdicts.get(SCHEDULE)
         if verdict is None or not verdict.violations or verdict.violations[0].property != CARRIED_OUT:

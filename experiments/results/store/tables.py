@@ -346,7 +346,7 @@ def array(values: Sequence[Any], kind: str) -> Any:
     return np.ma.masked_array(np.array([value or 0 for value in values], dtype=dtype), mask=missing)
 
 
-def write_rows_of(path: Path, rows: "duckdb.DuckDBPyRelation") -> None:
+def write_rows_of(path: Path, rows: duckdb.DuckDBPyRelation) -> None:
     """Write a DuckDB relation as a Parquet file. Raises OSError, like any other write, if the disk is full."""
     import duckdb  # lazy, here and below: a short run does not need it
 

@@ -53,7 +53,7 @@ class Place(NamedTuple):
         """A key by which worse places sort later."""
         return (*(mark in self.marks for mark in GRAVE), *self.design_cell.gravity, self.median_ms)
 
-    def is_down_longer(self, other: "Place") -> bool:
+    def is_down_longer(self, other: Place) -> bool:
         """Whether it has more downtime than another place, and more harm than chance explains."""
         if not is_longer(self.median_ms, other.median_ms):
             return False
@@ -160,7 +160,7 @@ class Survival(NamedTuple):
         in_cells = [row.cells[column].runs for row in self.rows]
         return list(chain(*in_cells, self.baselines[column] if self.baselines else ()))
 
-    def only(self, column: int, name: str) -> "Survival":
+    def only(self, column: int, name: str) -> Survival:
         """The table of one design under one scenario, and without faults."""
 
         def narrowed(row: Scenario) -> Scenario:

@@ -61,7 +61,7 @@ class Saved(NamedTuple):
     hunted: Hunted | None  # None: the plugin has not written it
 
     @classmethod
-    def read(cls, path: Path) -> "Saved":
+    def read(cls, path: Path) -> Saved:
         """Raises InvalidFile."""
         text, document, hunted = text_of(path), read_experiment(path).plain(), None
         header, folder = header_of(text) or Header(), path.parent.resolve()
@@ -83,7 +83,7 @@ class Saved(NamedTuple):
         with writing(self.path):
             write_finding(self.path, header, self.document, project=project)
 
-    def following(self, target: HuntTarget) -> "Saved | None":
+    def following(self, target: HuntTarget) -> Saved | None:
         """It, with what has changed in the hunted file since; None if it belongs to another hunt."""
         if self.hunted is None:
             return self

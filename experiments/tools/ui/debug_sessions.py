@@ -52,7 +52,7 @@ class Worker:
                 self._connection.send_bytes(body)
                 while (message := self._connection.recv_bytes()).startswith(PROGRESS):
                     self.progress = message[1:].decode()
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 raise BadRequest(ENDED) from None
             finally:
                 self.progress = ""

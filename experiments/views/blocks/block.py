@@ -15,10 +15,10 @@ class Entry(NamedTuple):
     number: float | None = None  # a count, a share, or in ms or requests a second; None for a word
     style: Style = ""  # a row with an `unsure` entry never reads `no harm`
 
-    def followed_by(self, *words: str) -> "Entry":
+    def followed_by(self, *words: str) -> Entry:
         return self._replace(text=spaced(self.text, *words))
 
-    def in_runs(self, count: int, all_runs: int) -> "Entry":
+    def in_runs(self, count: int, all_runs: int) -> Entry:
         """It says so if only some runs have it: `27 in 2/5 runs`."""
         return self.followed_by(in_runs_entry(count, all_runs))
 
@@ -48,16 +48,16 @@ class Group(NamedTuple):
     title: str
     columns: tuple[Column, ...]
     remarks: tuple[Remark, ...] = ()
-    narrower: "Group | None" = None  # takes its place if the block is too wide
+    narrower: Group | None = None  # takes its place if the block is too wide
     prefers_band: bool = False  # whether it keeps its widest form, even if the block then needs a further band
     is_by_users: bool = False  # whether it gives different users different numbers
 
     @property
-    def forms(self) -> list["Group"]:
+    def forms(self) -> list[Group]:
         """Itself and its narrower forms, from the widest."""
         return [self, *self.narrower.forms] if self.narrower else [self]
 
-    def optional(self) -> "Group":
+    def optional(self) -> Group:
         """A copy that is left out if the block is too wide."""
         return self._replace(narrower=Group(self.name, self.title, columns=()))
 

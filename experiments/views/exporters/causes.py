@@ -27,7 +27,7 @@ class Message:
     __slots__ = ("asked_ns", "bytes", "due_ns", "handled", "kind", "left_ns", "process", "sender", "source", "target")
 
     def __init__(
-        self, source: NodeId, target: NodeId, *, kind: str, sender: "Step | None", asked_ns: int, left_ns: int
+        self, source: NodeId, target: NodeId, *, kind: str, sender: Step | None, asked_ns: int, left_ns: int
     ) -> None:
         self.source = source
         self.target = target

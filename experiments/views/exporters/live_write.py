@@ -47,7 +47,7 @@ class LiveWriter:
         for samples in slices(run):
             self._outbox.put(samples)
 
-    def __enter__(self) -> "LiveWriter":
+    def __enter__(self) -> LiveWriter:
         with suppress(Unavailable):
             server_ms = self._receiver.probe_ms(PROBE_TIMEOUT_S)
             if (lead_ms := _now_ms() - server_ms) > MAX_CLOCK_LEAD_MS:

@@ -28,7 +28,7 @@ class Span(msgspec.Struct, frozen=True):
     node: NodeId
     start_ns: int
     end_ns: int
-    children: tuple["Span", ...] = ()
+    children: tuple[Span, ...] = ()
     target: NodeId | None = None  # set for a message and a link
     on_path: bool = True
     operation: Operation | None = None  # set for an operation and a call

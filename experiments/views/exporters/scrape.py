@@ -72,7 +72,7 @@ class Endpoint:
             self._scraped = served
             self._on_scrape.notify_all()
 
-    def __enter__(self) -> "Endpoint":
+    def __enter__(self) -> Endpoint:
         self._thread.start()
         return self
 

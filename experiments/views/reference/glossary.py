@@ -33,9 +33,9 @@ class Term(NamedTuple):
     line: str  # in one sentence
     paragraph: str
     settings: type[Settings] | None = None
-    keys: "tuple[SettingRow, ...]" = ()  # instead of `settings`, for a part of the file such as `cluster`
+    keys: tuple[SettingRow, ...] = ()  # instead of `settings`, for a part of the file such as `cluster`
 
-    def rows(self) -> "list[SettingRow]":
+    def rows(self) -> list[SettingRow]:
         """One row for each of its settings."""
         return list(self.keys if self.settings is None else settings_rows(self.settings))
 

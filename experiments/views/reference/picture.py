@@ -43,7 +43,7 @@ def main() -> None:
         browser.close()
 
 
-def _failures(browser: "Browser", folder: Path) -> None:
+def _failures(browser: Browser, folder: Path) -> None:
     """Take the README's picture: the table of harms of `failures.yaml`, about as wide as GitHub shows it."""
     splitbrain(folder, "run", str(PICTURES / "failures.yaml"))
     splitbrain(folder, "report", "@last-group", "--out", str(folder / "failures.html"))
@@ -55,7 +55,7 @@ def _failures(browser: "Browser", folder: Path) -> None:
     page.locator(table).first.screenshot(path=PICTURES / "failures.png", style=style)
 
 
-def report(browser: "Browser", folder: Path) -> None:
+def report(browser: Browser, folder: Path) -> None:
     """Take a picture of the strips and the map in the demo's report."""
     splitbrain(folder, "run", "raft-vs-dynamo")
     splitbrain(folder, "report", "@last-group", "--out", str(folder / "page.html"))
@@ -64,7 +64,7 @@ def report(browser: "Browser", folder: Path) -> None:
     page.locator(".stage").screenshot(path=PICTURES / "report.png", style=f".stage {{ padding: {MARGIN}px }}")
 
 
-def _debugger(browser: "Browser", folder: Path) -> None:
+def _debugger(browser: Browser, folder: Path) -> None:
     """Take a picture of the first step with two leaders in `LOST_LEADER`."""
     file = folder / "lost-leader.yaml"
     file.write_text(LOST_LEADER)
@@ -84,7 +84,7 @@ def _debugger(browser: "Browser", folder: Path) -> None:
             server.terminate()
 
 
-def chapter(browser: "Browser", folder: Path) -> None:
+def chapter(browser: Browser, folder: Path) -> None:
     """Take a picture of a chapter of the course, from its question to the end of its text."""
     splitbrain(folder, "claims", "--only", "C19", "--report", str(folder / "course"))
     page = opened(browser, folder / "course" / "c19.html", height=2600)
@@ -102,7 +102,7 @@ def splitbrain(folder: Path, *words: str) -> None:
     subprocess.run(command, check=True, capture_output=True)
 
 
-def opened(browser: "Browser", file: Path, *, height: int) -> "Page":
+def opened(browser: Browser, file: Path, *, height: int) -> Page:
     """Open a file in a browser window of this height."""
     page = browser.new_page(viewport={"width": WIDTH, "height": height}, device_scale_factor=1)
     page.goto(file.as_uri())

@@ -48,7 +48,7 @@ def with_runs(sides: Sequence[Runs], options: PageOptions) -> Page:
                 scenes[run.origin.run] = scene_of(source)
         except DamagedRun:
             raise
-        except (StoreError, OSError):
+        except StoreError, OSError:
             continue
         template = page.template(f"run-{run.origin.run}")
         if (size_bytes := len(template.encode())) <= room_bytes:

@@ -56,7 +56,7 @@ def _is_self_contained(experiment: Path) -> bool:
     """
     try:
         tree, code = read_tree(experiment), kept_code(experiment.parent)
-    except (InvalidFile, OSError, ValueError):
+    except InvalidFile, OSError, ValueError:
         return False
     kept = [source.path for source in code.files] if code else []
     return "extends" not in tree.keys and all(

@@ -56,7 +56,7 @@ class Lines(NamedTuple):
         has_amounts = all(size_order(value) != size_order(LACKING) for value in self.values)
         return longest, self.setting.is_axis, not self.joins_labels, has_amounts, len(self.designs)
 
-    def without_single_points(self) -> "Lines":
+    def without_single_points(self) -> Lines:
         """Only the lines along which the setting varies."""
         values = self.setting.values
         varying = {name: line for name, line in self.by_name.items() if len({values[index] for index in line}) > 1}

@@ -92,7 +92,7 @@ def read_scenes(
             names[run], read[run] = panel.design, [with_strips(read_scene(by_id[run].path), strips)]
         except DamagedRun:
             raise
-        except (StoreError, OSError):
+        except StoreError, OSError:
             continue
     frame, data = scene(read)
     by_run = {one["name"]: one | {"name": names[one["name"]]} for one in data.get("scene", ())}

@@ -46,7 +46,7 @@ class _Variant(NamedTuple):
     name: str
     regions: Sequence[str]  # of the servers
     timelines: Sequence[Timeline]  # of the runs that the strips show
-    users: "UserStrips"
+    users: UserStrips
     caption: str  # which runs these are, if the variant has several
 
 

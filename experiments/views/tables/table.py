@@ -55,7 +55,7 @@ class HarmCell(NamedTuple):
     design_cell: DesignCell | None = None  # under a scenario: its runs, with their checks and losses
     severity: tuple[float, ...] = ()  # a key that sorts the cell with the worst harm to users last
     in_short: InShort = InShort()  # under a scenario
-    measures: "Measures | None" = None  # only if a view wants blocks
+    measures: Measures | None = None  # only if a view wants blocks
 
     @property
     def text(self) -> str:
@@ -133,7 +133,7 @@ class HarmTable(NamedTuple):
         """The line below the rows; it may be empty."""
         return words.spaced(self.sampled, self.losses, self.lag)
 
-    def by_place(self) -> "HarmTable":
+    def by_place(self) -> HarmTable:
         return self._replace(rows=self.rows_by_place)
 
 

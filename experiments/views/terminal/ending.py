@@ -30,17 +30,17 @@ class Ending(NamedTuple):
 
     sentences: Sequence[str] = ()  # on two designs, or on why there is no verdict
     numbers: _Rows | None = None  # of two designs: the usual ones, and those that the sentences quote
-    screen: "DesignScreen | None" = None  # of more designs
+    screen: DesignScreen | None = None  # of more designs
 
     @property
     def is_table(self) -> bool:
         return self.screen is not None
 
-    def block_lines(self, width: int) -> "list[Text]":
+    def block_lines(self, width: int) -> list[Text]:
         """The blocks that take the place of the cells of many designs."""
         return self.screen.block_lines(width) if self.screen else []
 
-    def lines(self, width: int) -> "list[Text]":
+    def lines(self, width: int) -> list[Text]:
         """The sentences or the table, for a terminal."""
         if self.screen:
             return self.screen.table_lines(width)
@@ -54,7 +54,7 @@ class Ending(NamedTuple):
 
         return list(self.screen.table_markdown() if self.screen else paragraphs(self.sentences))
 
-    def with_numbers(self, table: "HarmTable") -> "HarmTable":
+    def with_numbers(self, table: HarmTable) -> HarmTable:
         """The table of two designs, with their numbers before its further rows."""
         if self.numbers is None or len(table.designs) != 2:
             return table
@@ -100,7 +100,7 @@ def verdict_document(done: Sequence[Finished], metrics: Sequence[str] = ()) -> d
     return verdict_record(comparison)
 
 
-def _compare(done: Sequence[Finished], metrics: Sequence[str]) -> "Comparison":
+def _compare(done: Sequence[Finished], metrics: Sequence[str]) -> Comparison:
     """Raises BadRequest or StoreError."""
     from splitbrain.experiments.compare.designs.of_group import compare_designs
 
@@ -108,7 +108,7 @@ def _compare(done: Sequence[Finished], metrics: Sequence[str]) -> "Comparison":
 
 
 def _remembered_of_two(
-    done: Sequence[Finished], metrics: Sequence[str], compare: Callable[[], "Comparison"]
+    done: Sequence[Finished], metrics: Sequence[str], compare: Callable[[], Comparison]
 ) -> tuple[list[str], _Rows] | None:
     """The sentences and the numbers of two designs; None for more. If the store's cache has them, no run is opened."""
     from splitbrain.experiments.results.store.derived import remembered_of_runs

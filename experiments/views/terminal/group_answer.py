@@ -33,7 +33,7 @@ def group_cases(together: GroupJudgement) -> Iterator[Case]:
         yield Case(f"claim {claim.id}", () if claim.as_declared else [unmet_text(claim)])
 
 
-def survival_in(done: Sequence[Finished]) -> "Survival | None":
+def survival_in(done: Sequence[Finished]) -> Survival | None:
     """The table of designs under scenarios, if these runs have one."""
     if not done or not scenario_of(done[0].plan):
         return None

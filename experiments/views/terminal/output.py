@@ -55,7 +55,7 @@ class Answer(NamedTuple):
     """The result of a command: a document for programs, a view for people, and its exit code."""
 
     document: dict[str, Any]
-    view: Callable[["Console"], None]
+    view: Callable[[Console], None]
     code: int = OK
     cases: Callable[[], Iterable[Case]] = tuple  # for `--junit`
 
@@ -146,7 +146,7 @@ def is_json_output() -> bool:
     return bool(context is not None and context.params.get("as_json"))
 
 
-def console(stream: Any) -> "Console":
+def console(stream: Any) -> Console:
     """A rich console that prints texts literally: no markup, no emoji, and colours only on a terminal."""
     from splitbrain.experiments.views.terminal.plain_console import PlainConsole  # lazy: --json output needs no rich
 
@@ -154,7 +154,7 @@ def console(stream: Any) -> "Console":
     return PlainConsole(file=stream, markup=False, emoji=False, highlight=False, width=width)
 
 
-def plain_table(*columns: str, right: int | None = None) -> "TextTable":
+def plain_table(*columns: str, right: int | None = None) -> TextTable:
     """A borderless table. Columns from index `right` on are right-aligned, for numbers."""
     from splitbrain.experiments.views.tables.text_table import TextTable
 
@@ -245,7 +245,7 @@ def incomplete(answer: Answer, left_out: Sequence[str]) -> Answer:
     return Answer(answer.document | refused.document | {"left_out": problems}, answer.view, refused.code)
 
 
-def _silent(_: "Console") -> None:
+def _silent(_: Console) -> None:
     """The view of an answer whose message is already on standard error."""
 
 

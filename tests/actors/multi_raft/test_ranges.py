@@ -112,7 +112,7 @@ def test_a_wrong_one_is_caught(mutant):
     def is_wrong(steps):
         try:
             check_steps(steps, WRONG[mutant])
-        except (AssertionError, StopIteration):
+        except AssertionError, StopIteration:
             return True
         return False
 

@@ -13,7 +13,7 @@ from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 
 
 @pytest.fixture
-def context() -> Iterator["zmq.Context[zmq.Socket[bytes]]"]:
+def context() -> Iterator[zmq.Context[zmq.Socket[bytes]]]:
     made: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
     yield made
     made.term()  # the server's thread closes its socket then
@@ -27,7 +27,7 @@ def measured(probe: ClockProbe, pings: int = 20) -> Offset:
 
 
 @pytest.mark.parametrize("true_ns", [0, 3_600_000_000_000, -7 * MS, 123_456_789])
-def test_an_offset_is_found_to_within_its_bound(context: "zmq.Context[zmq.Socket[bytes]]", true_ns: int) -> None:
+def test_an_offset_is_found_to_within_its_bound(context: zmq.Context[zmq.Socket[bytes]], true_ns: int) -> None:
     keys = new_keys()
     server = ClockServer(context, keys, LOOPBACK, lambda: time.monotonic_ns() + true_ns)
     found = measured(ClockProbe(context, keys, server.address))
@@ -35,14 +35,14 @@ def test_an_offset_is_found_to_within_its_bound(context: "zmq.Context[zmq.Socket
 
 
 @skip_without_ipv6
-def test_a_clock_at_an_ipv6_address_answers(context: "zmq.Context[zmq.Socket[bytes]]") -> None:
+def test_a_clock_at_an_ipv6_address_answers(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     keys = new_keys()
     server = ClockServer(context, keys, "::1", time.monotonic_ns)
     found = measured(ClockProbe(context, keys, server.address))
     assert abs(found.offset_ns) <= found.bound_ns
 
 
-def test_a_slow_way_back_widens_the_bound_and_never_falsifies_it(context: "zmq.Context[zmq.Socket[bytes]]") -> None:
+def test_a_slow_way_back_widens_the_bound_and_never_falsifies_it(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     """The worst case: all of the trip's time lies on one side of the reading."""
     keys = new_keys()
 
@@ -57,6 +57,6 @@ def test_a_slow_way_back_widens_the_bound_and_never_falsifies_it(context: "zmq.C
     assert found.bound_ns >= 10 * MS
 
 
-def test_a_clock_that_does_not_answer_is_no_silent_wait(context: "zmq.Context[zmq.Socket[bytes]]") -> None:
+def test_a_clock_that_does_not_answer_is_no_silent_wait(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     with pytest.raises(zmq.Again):
         measured(ClockProbe(context, new_keys(), f"tcp://{LOOPBACK}:9"))

@@ -34,7 +34,7 @@ KILLED_TWICE = 50  # drivers while they start, and as many amid their run
 class Driver(NamedTuple):
     """A driver's process, its run's folder, and the mark that all of its processes carry."""
 
-    process: "subprocess.Popen[str]"
+    process: subprocess.Popen[str]
     folder: Path
     mark: str
 

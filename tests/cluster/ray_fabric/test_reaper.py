@@ -16,10 +16,10 @@ from splitbrain.cluster.ray_fabric.startup.reaper import MARK, dismiss, processe
 
 
 @pytest.fixture
-def sleeper(tmp_path: Path) -> Callable[..., "subprocess.Popen[bytes]"]:
+def sleeper(tmp_path: Path) -> Callable[..., subprocess.Popen[bytes]]:
     """Start a process that does nothing for a while."""
 
-    def start(environment: dict[str, str] | None = None, log: Path | None = None) -> "subprocess.Popen[bytes]":
+    def start(environment: dict[str, str] | None = None, log: Path | None = None) -> subprocess.Popen[bytes]:
         output = log.open("wb") if log is not None else subprocess.DEVNULL
         return subprocess.Popen(
             [sys.executable, "-c", "import time; time.sleep(60)"],
@@ -31,7 +31,7 @@ def sleeper(tmp_path: Path) -> Callable[..., "subprocess.Popen[bytes]"]:
 
 
 def test_it_kills_what_carries_the_mark_or_logs_into_the_folder_and_nothing_else(
-    tmp_path: Path, sleeper: Callable[..., "subprocess.Popen[bytes]"]
+    tmp_path: Path, sleeper: Callable[..., subprocess.Popen[bytes]]
 ) -> None:
     """The driver itself, here this test, logs into the folder as well, and lives on."""
     folder = tmp_path / "sb"
@@ -54,7 +54,7 @@ def test_it_kills_what_carries_the_mark_or_logs_into_the_folder_and_nothing_else
 
 @skip_without("ps")
 def test_without_proc_it_asks_ps(
-    tmp_path: Path, sleeper: Callable[..., "subprocess.Popen[bytes]"], monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, sleeper: Callable[..., subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As on macOS."""
     monkeypatch.setattr(reaper_module, "PROC", str(tmp_path / "none"))

@@ -31,7 +31,7 @@ def start(folder: Path) -> Iterator[Start]:
     """Start a host's process, which lives until its input ends; a line before that says that the run is over."""
     started: list[subprocess.Popen[str]] = []
 
-    def begin(host: str) -> "subprocess.Popen[str]":
+    def begin(host: str) -> subprocess.Popen[str]:
         command = [sys.executable, "-c", LIVE, str(folder), host]
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         started.append(process)

@@ -46,7 +46,7 @@ CODEC = Codec([Pinged], NODES)
 
 
 @pytest.fixture
-def context() -> Iterator["zmq.Context[zmq.Socket[bytes]]"]:
+def context() -> Iterator[zmq.Context[zmq.Socket[bytes]]]:
     made: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
     yield made
     made.destroy(linger=0)
@@ -57,7 +57,7 @@ def next_of(inbox: Inbox) -> bytes | None:
     return until(inbox.receive, "a frame")
 
 
-def plain_socket(context: "zmq.Context[zmq.Socket[bytes]]", kind: int) -> "zmq.Socket[bytes]":
+def plain_socket(context: zmq.Context[zmq.Socket[bytes]], kind: int) -> zmq.Socket[bytes]:
     """A socket without CURVE."""
     socket = context.socket(kind)
     socket.linger = 0
@@ -67,7 +67,7 @@ def plain_socket(context: "zmq.Context[zmq.Socket[bytes]]", kind: int) -> "zmq.S
 # who may speak
 
 
-def test_a_host_of_the_run_is_heard(context: "zmq.Context[zmq.Socket[bytes]]") -> None:
+def test_a_host_of_the_run_is_heard(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     keys = new_keys()
     inbox = Inbox(context, keys)
     outbox = Outbox(context, keys, inbox.address)
@@ -76,7 +76,7 @@ def test_a_host_of_the_run_is_heard(context: "zmq.Context[zmq.Socket[bytes]]") -
 
 
 @skip_without_ipv6
-def test_a_host_with_an_ipv6_address_is_heard(context: "zmq.Context[zmq.Socket[bytes]]") -> None:
+def test_a_host_with_an_ipv6_address_is_heard(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     keys = new_keys()
     inbox = Inbox(context, keys, "::1")
     outbox = Outbox(context, keys, inbox.address)
@@ -85,7 +85,7 @@ def test_a_host_with_an_ipv6_address_is_heard(context: "zmq.Context[zmq.Socket[b
 
 
 def test_a_frame_that_is_too_large_is_refused_and_costs_nobody_the_connection(
-    context: "zmq.Context[zmq.Socket[bytes]]",
+    context: zmq.Context[zmq.Socket[bytes]],
 ) -> None:
     """ZeroMQ itself would take it, lose it, and hang up on its sender."""
     keys = new_keys()
@@ -98,7 +98,7 @@ def test_a_frame_that_is_too_large_is_refused_and_costs_nobody_the_connection(
 
 
 @pytest.mark.parametrize("intruder", ["no keys", "keys of its own", "the other run's"])
-def test_a_peer_without_the_runs_key_gets_nothing_in(context: "zmq.Context[zmq.Socket[bytes]]", intruder: str) -> None:
+def test_a_peer_without_the_runs_key_gets_nothing_in(context: zmq.Context[zmq.Socket[bytes]], intruder: str) -> None:
     """And it disturbs nobody who may speak."""
     keys, others = new_keys(), new_keys()
     inbox = Inbox(context, keys)
@@ -116,7 +116,7 @@ def test_a_peer_without_the_runs_key_gets_nothing_in(context: "zmq.Context[zmq.S
 
 
 @pytest.mark.parametrize("curve", [False, True])
-def test_a_peer_without_the_runs_key_gets_nothing_out(context: "zmq.Context[zmq.Socket[bytes]]", curve: bool) -> None:
+def test_a_peer_without_the_runs_key_gets_nothing_out(context: zmq.Context[zmq.Socket[bytes]], curve: bool) -> None:
     """Somebody who listens where a host is expected can't finish the handshake, and no frame leaves for it."""
     keys, impostor = new_keys(), new_keys()
     socket = plain_socket(context, zmq.PULL)
@@ -129,7 +129,7 @@ def test_a_peer_without_the_runs_key_gets_nothing_out(context: "zmq.Context[zmq.
     assert socket.poll(400) == 0
 
 
-def test_knowing_who_listens_is_not_enough(context: "zmq.Context[zmq.Socket[bytes]]") -> None:
+def test_knowing_who_listens_is_not_enough(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     """The public half is told within the run only; even so the secret half is what opens the way out."""
     keys = new_keys()
     outbox_keys = Keys(keys.public, new_keys().secret)
@@ -143,7 +143,7 @@ def test_knowing_who_listens_is_not_enough(context: "zmq.Context[zmq.Socket[byte
 
 
 def test_a_frame_over_the_limit_ends_its_connection_and_nothing_else(
-    context: "zmq.Context[zmq.Socket[bytes]]",
+    context: zmq.Context[zmq.Socket[bytes]],
 ) -> None:
     keys = new_keys()
     inbox = Inbox(context, keys)

@@ -160,7 +160,7 @@ def test_overlapping_runs_are_served_together_and_each_until_its_results_were_sc
     assert (re.findall(r'run="(\w)"', both), check_metrics(both)) == (["a", "b", "a", "b"], "")
 
 
-def _url(process: "subprocess.Popen[str]") -> str:
+def _url(process: subprocess.Popen[str]) -> str:
     assert process.stderr is not None
     for line in process.stderr:
         if line.startswith("metrics: "):

@@ -172,7 +172,7 @@ def test_the_documents_command_fails_with_the_reply_if_a_request_is_refused(
     assert (done.returncode, f"{reply} status {status}" in done.stderr, len(taken)) == (1, True, 2)
 
 
-def documented_loop(url: str, folder: Path) -> "subprocess.CompletedProcess[str]":
+def documented_loop(url: str, folder: Path) -> subprocess.CompletedProcess[str]:
     text = (Path(door.__file__).parents[1] / "docs/reference/operation.md").read_text()
     command = re.search(r"^\($.*?^\)$", text, re.MULTILINE | re.DOTALL)
     assert command is not None

@@ -39,7 +39,7 @@ check: [linearizable, raft-safety]
 class Running:
     """A run that goes on, as `splitbrain run` on the first machine."""
 
-    def __init__(self, head: Host, process: "subprocess.Popen[str]") -> None:
+    def __init__(self, head: Host, process: subprocess.Popen[str]) -> None:
         self._head = head
         self._process = process
 
@@ -61,7 +61,7 @@ class Running:
         """Send the command's process a signal."""
         self._head.run(f"kill -{name} $(cat /home/pid)")
 
-    def end(self) -> "Ended":
+    def end(self) -> Ended:
         """Wait for its end."""
         out, err = self._process.communicate(timeout=PATIENCE_S)
         return Ended(self._process.returncode, out, err, self._head.path(STORE))
@@ -119,13 +119,13 @@ class Machines:
         """Add the machines with these indexes to the cluster. Each has as many cores."""
         self._succeed([self._raylet(number, f"--address={self.address}") for number in numbers])
 
-    def _raylet(self, number: int, role: str) -> "subprocess.Popen[str]":
+    def _raylet(self, number: int, role: str) -> subprocess.Popen[str]:
         host, offers = self.hosts[number], json.dumps({f"region_{REGIONS[number]}": 1000})
         size = f"--num-cpus={number} --object-store-memory=80000000 --include-log-monitor=false"
         return host.start(f"{RAY} start {role} --node-ip-address={host.ip} {size} --resources='{offers}'")
 
     @staticmethod
-    def _succeed(started: "list[subprocess.Popen[str]]") -> None:
+    def _succeed(started: list[subprocess.Popen[str]]) -> None:
         for process in started:
             out, err = process.communicate(timeout=PATIENCE_S)
             assert process.returncode == 0, out + err

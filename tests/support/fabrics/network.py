@@ -43,7 +43,7 @@ class Host:
         for line in (f"addr add {address} dev eth0", "link set eth0 up", "link set lo up"):
             _done(["nsenter", "-t", self._pid, "--net", "ip", *line.split()])
 
-    def start(self, command: str, **variables: str) -> "subprocess.Popen[str]":
+    def start(self, command: str, **variables: str) -> subprocess.Popen[str]:
         """Start a shell's line in the checkout's copy; what it prints can be read."""
         env = {
             "HOME": "/home",
@@ -62,7 +62,7 @@ class Host:
             text=True,
         )
 
-    def run(self, command: str, *, timeout_s: float = 120, **variables: str) -> "subprocess.CompletedProcess[str]":
+    def run(self, command: str, *, timeout_s: float = 120, **variables: str) -> subprocess.CompletedProcess[str]:
         """The same, to its end."""
         process = self.start(command, **variables)
         try:
@@ -76,7 +76,7 @@ class Host:
         """Where this process finds a file of the host's."""
         return Path(f"/proc/{self._pid}/root{inside}")
 
-    def cut(self, *others: "Host") -> None:
+    def cut(self, *others: Host) -> None:
         """Drop all that comes from these hosts and goes to them."""
         rules = f"table {self._family} cut {{\n"
         for hook, side in (("input", "saddr"), ("output", "daddr")):
@@ -99,7 +99,7 @@ class Network:
     def __init__(self, *, is_ipv6: bool = False) -> None:
         self._is_ipv6 = is_ipv6
 
-    def __enter__(self) -> "Network":
+    def __enter__(self) -> Network:
         self.hosts: list[Host] = []
         self._switch = _begin(["--net", "bash", "-c", SWITCH])
         self._pid = _line_of(self._switch)
@@ -116,20 +116,20 @@ class Network:
         return self.hosts[-1]
 
 
-def _begin(command: list[str]) -> "subprocess.Popen[str]":
+def _begin(command: list[str]) -> subprocess.Popen[str]:
     """Start a process in new namespaces. It ends when this one does, by whatever means: its standard input closes."""
     return subprocess.Popen(
         ["unshare", "--kill-child", *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     )
 
 
-def _line_of(process: "subprocess.Popen[str]") -> str:
+def _line_of(process: subprocess.Popen[str]) -> str:
     """What it says once it is ready: its number."""
     assert process.stdout is not None
     return process.stdout.readline().strip()
 
 
-def _end(process: "subprocess.Popen[str]") -> None:
+def _end(process: subprocess.Popen[str]) -> None:
     process.kill()
     process.communicate()
 

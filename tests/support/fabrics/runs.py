@@ -46,6 +46,6 @@ def is_alive(pid: int) -> bool:
         return state.strip()[:1] not in ("", "Z")
     try:
         state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
     return state != "Z"

@@ -22,17 +22,17 @@ class Stage:
         self.controller = Controller(steps, seed=seed, duration_ns=int(duration_s * SECOND), **more)
         self.controller.begin(self.levers, lambda event: self.records.append((self.levers.now_ns, event)))
 
-    def see(self, node: int, event: Event, at: float | None = None) -> "Stage":
+    def see(self, node: int, event: Event, at: float | None = None) -> Stage:
         """A node emits an event, now or at a time."""
         if at is not None:
             self.until(at)
         self.controller.observe(node, event, self.levers.now_ns)
         return self
 
-    def elect(self, node: int, term: int = 1, at: float | None = None) -> "Stage":
+    def elect(self, node: int, term: int = 1, at: float | None = None) -> Stage:
         return self.see(node, RoleChanged("leader", term), at)
 
-    def until(self, seconds: float) -> "Stage":
+    def until(self, seconds: float) -> Stage:
         """As a fabric does: at each time that is due, in order."""
         while (due_ns := self.controller.due_ns()) is not None and due_ns <= seconds * SECOND:
             self.levers.now_ns = max(due_ns, self.levers.now_ns)
@@ -40,7 +40,7 @@ class Stage:
         self.levers.now_ns = max(int(seconds * SECOND), self.levers.now_ns)
         return self
 
-    def finish(self) -> "Stage":
+    def finish(self) -> Stage:
         self.controller.finish(self.levers.now_ns)
         return self
 

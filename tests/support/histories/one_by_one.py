@@ -50,7 +50,7 @@ class CountedList:
         return sum(one.ended_ns - one.invoke_ns for one in self._operations if one.ended_ns is not None)
 
     @cached_property
-    def _latencies_ns(self) -> "np.ndarray":
+    def _latencies_ns(self) -> np.ndarray:
         return sorted_ns(
             one.return_ns - one.intended_ns
             for one in self._operations

@@ -27,7 +27,7 @@ class Write:
 
     operation: Operation
     value: int | None  # None: a tombstone
-    past: frozenset["Write"]
+    past: frozenset[Write]
     arrives_ns: list[float]  # by replica
 
 

@@ -26,7 +26,7 @@ class Ran(NamedTuple):
     summary: object
     history: History
     stored: object
-    calm: "Ran | None" = None  # the run against which it is measured
+    calm: Ran | None = None  # the run against which it is measured
 
     @property
     def impact(self):

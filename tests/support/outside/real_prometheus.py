@@ -96,7 +96,7 @@ def prometheus(data: Path, *, config: str = "", receives: bool = False) -> Itera
         log.close()
 
 
-def _await(server: Prometheus, process: "subprocess.Popen[bytes]", log: Path) -> None:
+def _await(server: Prometheus, process: subprocess.Popen[bytes], log: Path) -> None:
     deadline_s = time.monotonic() + PATIENCE_S
     while time.monotonic() < deadline_s:
         assert process.poll() is None, log.read_text()

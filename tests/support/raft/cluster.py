@@ -36,7 +36,7 @@ class Letter(NamedTuple):
 class CoreNode(Meters):
     """The node API for one incarnation of one core."""
 
-    def __init__(self, cluster: "RaftCluster", node_id: NodeId, incarnation: int, image: Stored) -> None:
+    def __init__(self, cluster: RaftCluster, node_id: NodeId, incarnation: int, image: Stored) -> None:
         self.cluster, self.id, self.incarnation, self.image = cluster, node_id, incarnation, image
         self.peers = range(cluster.servers)
         self.regions = (REGION,) * (cluster.servers + cluster.clients)

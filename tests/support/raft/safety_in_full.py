@@ -51,7 +51,7 @@ def raft_safety_in_full(events: Iterable[Observed], topology: Topology) -> Verdi
     return _verdict(replay)
 
 
-def _verdict(replay: "Replay") -> Verdict:
+def _verdict(replay: Replay) -> Verdict:
     broken = [name for name in PROPERTIES if replay.found[name]]
     reason = "; ".join(f"{name}: {replay.found[name][0]['what']}" for name in broken)
     elections = replay.elected + len(replay.elections)

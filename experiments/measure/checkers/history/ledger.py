@@ -73,7 +73,7 @@ def _reported_state(index: int, operation: Operation) -> AccountState:
     result: Any = operation.result
     try:
         return AccountState(index, operation, *result[:3])
-    except (TypeError, KeyError):
+    except TypeError, KeyError:
         message = f"ledger expects the result [version, cents, time], not {result!r}"
         raise BadOperation(message, place=index) from None
 

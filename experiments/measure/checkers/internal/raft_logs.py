@@ -149,7 +149,7 @@ class NodeLog:
             if position >= len(self) or self[position] != self._committed[position].entry:
                 yield position
 
-    def copy(self) -> "NodeLog":
+    def copy(self) -> NodeLog:
         """The log as it is now."""
         copied = NodeLog(self._committed, self.shared)
         copied.own = self.own.copy()

@@ -126,7 +126,7 @@ class RecordedLog:
         """Term and index of the last entry, in the order by which logs are compared (§5.4.1)."""
         return self.runs[-1][1], self.length
 
-    def take(self, event: Event, others: Iterable["RecordedLog"] = ()) -> None:
+    def take(self, event: Event, others: Iterable[RecordedLog] = ()) -> None:
         """Follow one event; the members in a snapshot are read from another log with the same entry."""
         if isinstance(event, MembersChanged):
             self.configurations[event.index, event.term] = event.configuration

@@ -46,7 +46,7 @@ quick_follow = None if os.environ.get("SPLITBRAIN_PURE") else compiled(f"{__pack
 """The compiled `Replay.follow` (`quick_replay.pyx`), or None."""
 
 
-def _verdict(replay: "Replay") -> Verdict:
+def _verdict(replay: Replay) -> Verdict:
     broken = [name for name in PROPERTIES if replay.found[name]]
     reason = "; ".join(f"{name}: {replay.found[name][0]['what']}" for name in broken)
     elections = replay.elected + len(replay.elections)

@@ -74,7 +74,7 @@ class _Serial:
 class _Parallel:
     """Searches on all processors, in forked processes that inherit the histories."""
 
-    def __init__(self, workers: "Workers[SearchTask]") -> None:
+    def __init__(self, workers: Workers[SearchTask]) -> None:
         self.workers = workers
 
     def __call__(self, waiting: Sequence[int], share_s: float, limits: Limits) -> Iterator[tuple[int, Finding]]:
@@ -102,7 +102,7 @@ def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[
         workers.close()
 
 
-def _started(objects: Sequence[ObjectHistory], model: Model, count: int) -> "Workers[SearchTask] | None":
+def _started(objects: Sequence[ObjectHistory], model: Model, count: int) -> Workers[SearchTask] | None:
     """The workers; None if no process can be started."""
     import multiprocessing  # imported late: short histories need no other process
 

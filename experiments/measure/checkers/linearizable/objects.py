@@ -33,7 +33,7 @@ class ObjectHistory(NamedTuple):
 
 def rows_by_key(
     history: Columns, *, together: bool = False
-) -> Iterator[tuple[str, "np.ndarray[tuple[int], np.dtype[np.int64]]"]]:
+) -> Iterator[tuple[str, np.ndarray[tuple[int], np.dtype[np.int64]]]]:
     """Yield the rows of each key, sorted by key name. With `together`, all keys form one object."""
     if together:
         yield ", ".join(sorted(key for key in history.keys if key)), np.arange(len(history))

@@ -27,5 +27,5 @@ def has_linearization(run: Recording) -> bool:
     try:
         objects = (object_history(key, operations, model, run.clock_bound_ns) for key, operations in by_key.items())
         return all(search(one, model, LIMITS).linearizable for one in objects if one.definite)
-    except (TypeError, ValueError, LookupError, AttributeError):  # the checker explains what it can't read
+    except TypeError, ValueError, LookupError, AttributeError:  # the checker explains what it can't read
         return False

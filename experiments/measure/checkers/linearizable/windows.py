@@ -178,9 +178,7 @@ class Windows:
         self.configurations += finding.configurations
         return search, finding._replace(configurations=self.configurations)
 
-    def search_again(
-        self, cuts: Sequence[Cut], failed: Window, limits: Limits
-    ) -> "tuple[Cut, Window, Search] | Judged":
+    def search_again(self, cuts: Sequence[Cut], failed: Window, limits: Limits) -> tuple[Cut, Window, Search] | Judged:
         """The first of these cuts has no linearization: search from the earlier ones, back to a settled one."""
         tried = cuts[0]
         for cut in cuts[1:]:

@@ -112,7 +112,7 @@ def _work(function: Callable[[Task], Any], connection: Connection, parent: int) 
         gc.freeze()  # inherited objects stay shared with the parent unless they are changed
         while True:
             connection.send(function(connection.recv()))
-    except (EOFError, OSError, MemoryError):
+    except EOFError, OSError, MemoryError:
         pass
     finally:
         os._exit(0)

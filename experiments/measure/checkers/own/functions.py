@@ -36,7 +36,7 @@ def load_function(place: str) -> Callable[[FinishedRun], Any]:
         raise NoSuchClass(f"{name} is async, but the run is over when it is called; write `def {name}(run):`")
     try:
         inspect.signature(function).bind(None)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise NoSuchClass(f"{name} must take one argument, the run; write `def {name}(run):`") from None
     loaded: Callable[[FinishedRun], Any] = function
     return loaded

@@ -64,11 +64,11 @@ class Findings(NamedTuple):
             [name for name in (*MAIN_LEVELS, *self.decided) if name not in self.broken and name not in self.unsure]
         )
 
-    def doubting(self, levels: Collection[str], why: str) -> "Findings":
+    def doubting(self, levels: Collection[str], why: str) -> Findings:
         """A copy in which these levels are undecided, unless they are already violated."""
         return self._replace(unsure={**{name: why for name in levels if name not in self.broken}, **self.unsure})
 
-    def adding(self, kind: str, cases: Sequence[Case]) -> "Findings":
+    def adding(self, kind: str, cases: Sequence[Case]) -> Findings:
         """A copy with the cases of another kind of anomaly."""
         return self._replace(cases={**self.cases, kind: cases}, broken=self.broken | broken_by([kind]))
 

@@ -65,7 +65,7 @@ class Condition(NamedTuple):
             reached |= newly_reached
         return reached
 
-    def includes(self, other: "Condition") -> bool:
+    def includes(self, other: Condition) -> bool:
         """Whether all that is silent or cut in another condition is so in this one too."""
         return self.silent >= other.silent and self.cuts >= other.cuts
 

@@ -157,7 +157,7 @@ def before_faults(runs: Sequence[Run]) -> DesignCell:
     return DesignCell(tuple(run_cells), is_usual=True)
 
 
-def under_step(match: "Match", designs: Sequence[Sequence[Run]]) -> list[DesignCell]:
+def under_step(match: Match, designs: Sequence[Sequence[Run]]) -> list[DesignCell]:
     """For each design, what one step left untested and what was lost of it. `match` numbers all runs in turn."""
     cells = []
     indexes = count()
@@ -167,7 +167,7 @@ def under_step(match: "Match", designs: Sequence[Sequence[Run]]) -> list[DesignC
     return cells
 
 
-def _under_step(run: Run, run_row: "RunRow | None") -> RunCell:
+def _under_step(run: Run, run_row: RunRow | None) -> RunCell:
     """One run's harms in a row. Its count of a loss is a lower bound if some of that loss has no time."""
     if run_row is None or run_row.number == NO_ROW:  # the run has no such step, or never injected it
         return RunCell(run, (), untested=tuple(run_row.untested if run_row else ()))

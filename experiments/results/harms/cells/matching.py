@@ -44,7 +44,7 @@ class RunRow(NamedTuple):
         """The names and the settings of its steps."""
         return [self.schedule.get(step.key, (step.name, None)) for step in self.row.steps]
 
-    def with_steps(self, *steps: InjectedStep) -> "RunRow":
+    def with_steps(self, *steps: InjectedStep) -> RunRow:
         """The same row with these steps in place of its own."""
         return self._replace(row=replace(self.row, steps=steps))
 

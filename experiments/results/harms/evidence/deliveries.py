@@ -63,7 +63,7 @@ def _deliveries(recording: Recording) -> dict[Group, Requests] | None:
 
 
 def _requests_with_served(
-    recording: Recording, messages: "_Messages", first_delivery_ns: int | None
+    recording: Recording, messages: _Messages, first_delivery_ns: int | None
 ) -> dict[Group, Requests]:
     """Each group's requests, of which those are `served` that came in time, or that might still have come in time.
 

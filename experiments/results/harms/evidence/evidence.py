@@ -66,11 +66,11 @@ class RequestColumns(NamedTuple):
         """The requests of whose wait the machine's lag can explain at least the share `EXPLAINS`."""
         return np.asarray((self.lag_ns > 0) & (self.lag_ns >= EXPLAINS * self.waits_ns))
 
-    def where(self, chosen: slice | NDArray[np.bool_] | Indexes) -> "RequestColumns":
+    def where(self, chosen: slice | NDArray[np.bool_] | Indexes) -> RequestColumns:
         """The requests that a slice, a mask or some indexes choose."""
         return RequestColumns._make(column[chosen] for column in self)
 
-    def due_in(self, span: Span) -> "RequestColumns":
+    def due_in(self, span: Span) -> RequestColumns:
         return self.where(slice(*self.due_ns.searchsorted(span)))
 
     def of(self, users: UserSet, span: Span | None = None) -> Indexes:
@@ -169,7 +169,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
         return self.turns.row_at(at_ns)
 
     @cached_property
-    def turns(self) -> "RowTurns":
+    def turns(self) -> RowTurns:
         from splitbrain.experiments.results.harms.evidence.turns import RowTurns  # lazy: only faults and harms need it
 
         return RowTurns(self.faults, self.planned, self.span.end_ns)

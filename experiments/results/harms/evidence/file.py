@@ -51,7 +51,7 @@ def unpacked(content: bytes) -> Evidence | None:
         requests = RequestColumns._make(
             np.frombuffer(stored.requests, _COLUMN).reshape(len(RequestColumns._fields), -1)
         )
-    except (ValueError, zlib.error, msgspec.DecodeError):
+    except ValueError, zlib.error, msgspec.DecodeError:
         return None
     is_old_but_complete = stored.version in _WITH_LESS_ON_LOSSES and not stored.facts.losses
     return Evidence(stored.facts, requests) if stored.version == VERSION or is_old_but_complete else None

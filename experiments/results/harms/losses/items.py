@@ -37,25 +37,25 @@ class Item(NamedTuple):
 
     name: str
     models: tuple[str, ...]  # the models of the workloads that write it
-    missing: Callable[[JudgedRun], Iterable["Missing"]]  # finds each missing one, as its write and its fate
+    missing: Callable[[JudgedRun], Iterable[Missing]]  # finds each missing one, as its write and its fate
     loss_metric: str | None = None  # counts the acknowledged ones that are gone, also without a final phase
 
     def is_written_in(self, recording: Recording) -> bool:
         return any(model in self.models for model in recording.models.values())
 
 
-def do_all_reads_lack(finding: "Fate | Servers | None") -> TypeGuard["Fate"]:
+def do_all_reads_lack(finding: Fate | Servers | None) -> TypeGuard[Fate]:
     """Only then has a missing write a fate. If some server still has it, the finding is the servers that lack it."""
     return isinstance(finding, str)
 
 
-def _last_reads(recording: Recording) -> "LastReads":
+def _last_reads(recording: Recording) -> LastReads:
     from splitbrain.experiments.results.harms.losses.missing_writes import LastReads
 
     return LastReads(recording)
 
 
-def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
+def _missing_writes(judged: JudgedRun) -> Iterator[Missing]:
     """The writes that the servers' own record shows as lost, and then any others that the last reads lack."""
     plan, recording, metrics, _ = judged
     recorded = {}
@@ -71,7 +71,7 @@ def _missing_writes(judged: JudgedRun) -> Iterator["Missing"]:
             yield write, fate
 
 
-def _of_registers_and_sets(judged: JudgedRun) -> Iterator["Missing"]:
+def _of_registers_and_sets(judged: JudgedRun) -> Iterator[Missing]:
     """The missing writes of registers and sets. A failed check proves the loss only of a set's elements."""
     recording = judged.recording
     stale = stale_reads(recording)
@@ -84,7 +84,7 @@ def _of_registers_and_sets(judged: JudgedRun) -> Iterator["Missing"]:
             yield write, "lost" if is_proven else fate
 
 
-def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
+def _of_siblings(judged: JudgedRun) -> Iterator[Missing]:
     """The missing puts of `siblings`. In a store that keeps the last write, one may only have been overwritten."""
     plan, recording, metrics, has_check_found_loss = judged
     if "siblings" not in recording.models.values():
@@ -116,7 +116,7 @@ def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
             yield write, as_newer
 
 
-def missing_of_keys(recording: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
+def missing_of_keys(recording: Recording, model: str, lacked: Lacked) -> Iterator[Missing]:
     """The missing writes of a model's workloads, each of whose reads returns one key whole."""
     reads = _last_reads(recording)
     for system in Sample(recording, recording.history).systems:
@@ -124,7 +124,7 @@ def missing_of_keys(recording: Recording, model: str, lacked: "Lacked") -> Itera
             yield from reads.of_object([operation for _, operation in placed], lacked)
 
 
-def _of_services(recording: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
+def _of_services(recording: Recording, model: str, lacked: Lacked) -> Iterator[Missing]:
     """The missing writes of a model's workloads, whose reads return all that was written through their service."""
     topology, reads = recording.topology, _last_reads(recording)
     for service in dict.fromkeys(topology.asked):
@@ -132,12 +132,12 @@ def _of_services(recording: Recording, model: str, lacked: "Lacked") -> Iterator
         yield from reads.of_object(sent_by(_of_model(recording, model), clients), lacked)
 
 
-def _missing_items(judged: JudgedRun) -> Iterator["Missing"]:
+def _missing_items(judged: JudgedRun) -> Iterator[Missing]:
     """The items of carts that the last reads lack."""
     return missing_of_keys(judged.recording, "carts", _lacked_items)
 
 
-def _missing_messages(judged: JudgedRun) -> Iterator["Missing"]:
+def _missing_messages(judged: JudgedRun) -> Iterator[Missing]:
     """The messages that the last reads lack."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
@@ -146,7 +146,7 @@ def _missing_messages(judged: JudgedRun) -> Iterator["Missing"]:
     return _of_services(judged.recording, "messages", lacked)
 
 
-def _missing_orders(judged: JudgedRun) -> Iterator["Missing"]:
+def _missing_orders(judged: JudgedRun) -> Iterator[Missing]:
     """The orders that the last reads lack. A failed check proves their loss."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
@@ -158,7 +158,7 @@ def _missing_orders(judged: JudgedRun) -> Iterator["Missing"]:
         yield write, "lost" if is_proven else fate
 
 
-def _missing_events(judged: JudgedRun) -> Iterator["Missing"]:
+def _missing_events(judged: JudgedRun) -> Iterator[Missing]:
     """The orders that were kept, but whose events are missing."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:

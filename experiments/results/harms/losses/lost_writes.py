@@ -218,7 +218,7 @@ class _Tally:
         )
 
 
-def _harms(judged: JudgedRun, item: Item, tallies: Mapping["Fate", _Tally]) -> Iterator[Harm]:
+def _harms(judged: JudgedRun, item: Item, tallies: Mapping[Fate, _Tally]) -> Iterator[Harm]:
     """Up to three harms of an item: for those that are lost, those that were overwritten, and those in doubt."""
     if loss := _proven_loss(judged, item, lost=tallies["lost"], unproven=tallies["unproven"]):
         yield replace(loss, is_lower_bound=item.name == "write" and _may_hide_more(loss, judged.metrics))

@@ -99,7 +99,7 @@ def _changes(run: StoredRun, plan: Plan) -> Iterator[str]:
         code = decode_json((run.path / CODE).read_bytes(), OwnCode)
     except FileNotFoundError:
         return
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
+    except OSError, msgspec.DecodeError, UnicodeDecodeError:
         yield f"its {CODE} can't be read"
         return
     yield from (f"{file.path} has changed" for file in (*code.files, *code.modules.values()) if not is_current(file))

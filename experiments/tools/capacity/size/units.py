@@ -34,7 +34,7 @@ DIGITS = 4  # the least number of significant digits to show
 
 
 @cache
-def registry() -> "UnitRegistry[Any]":
+def registry() -> UnitRegistry[Any]:
     """The unit registry. It is small, so that `m` is not taken for a metre, nor a misspelt name for a unit."""
     from pint import UnitRegistry  # imported late, since it takes a third of a second
 

@@ -173,7 +173,7 @@ class Play:
         try:
             value = assigned("value", text).plain()["value"]
             msgspec.convert(value, Value)
-        except (InvalidFile, msgspec.ValidationError):
+        except InvalidFile, msgspec.ValidationError:
             raise BadRequest(f"{text!r} is no value; write a number, a text, or a list such as [1, 2]") from None
         if function == "cas" and not (isinstance(value, list) and len(value) == 2):
             raise BadRequest("cas takes two values; write [expected, new]")

@@ -87,7 +87,7 @@ class Finding(NamedTuple):
         """The total added wait that this finding explains."""
         return sum(self.at.values())
 
-    def scaled(self, factor: float) -> "Finding":
+    def scaled(self, factor: float) -> Finding:
         """A copy with the added wait multiplied by `factor`."""
         return self._replace(at={ends: time_ns * factor for ends, time_ns in self.at.items()})
 

@@ -47,7 +47,7 @@ class Wait(NamedTuple):
     end_ns: int
     within: tuple[str, ...]  # see `Portion`
 
-    def cut(self, begin_ns: int, end_ns: int) -> "Wait":
+    def cut(self, begin_ns: int, end_ns: int) -> Wait:
         """This wait clipped to a period; the result may be empty."""
         begin_ns = min(max(begin_ns, self.begin_ns), self.end_ns)
         return Wait(self.name, begin_ns, max(begin_ns, min(end_ns, self.end_ns)), self.within)

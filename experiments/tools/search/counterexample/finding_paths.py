@@ -63,7 +63,7 @@ def failure_in(path: Path) -> str:
     """The digest of the failure that a file belongs to, or UNKNOWN."""
     try:
         return _record_of(path).read_text("ascii")
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return UNKNOWN
 
 

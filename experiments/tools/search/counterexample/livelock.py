@@ -56,6 +56,6 @@ def nears_limit(document: Document) -> bool:
         run = InMemoryRun(plan_of(document), with_digest=False, most_bulks=MOST_BULKS)
         run.loop.limit_share = QUICK_SHARE
         run.run()
-    except (InvalidFile, CannotStep):  # such as a step that waits for a removed one
+    except InvalidFile, CannotStep:  # such as a step that waits for a removed one
         return False
     return isinstance(run.failure, Livelock)

@@ -50,7 +50,7 @@ def plain_text(line: str) -> str:
 def _message_in(line: str) -> str:
     try:
         fields = json.loads(line) if line.startswith("{") else {}
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ""
     return ": ".join(str(fields[key]) for key in _MESSAGE_KEYS if fields.get(key))
 

@@ -113,7 +113,7 @@ def _name(step: dict[str, Any]) -> str:
 def _passes(document: Document, judge: TryDocument) -> bool:
     try:
         return not judge(document, with_digest=False).violated
-    except (InvalidFile, SeveralRuns):
+    except InvalidFile, SeveralRuns:
         return False
 
 

@@ -43,7 +43,7 @@ class Endless(Exception):
 class WatchedNode(DrivenNode):
     """A node that notes what its actor depends on."""
 
-    world: "LoneNode"
+    world: LoneNode
     disk: WatchedDisk
 
     def held(self) -> list[tuple[int, Effect]]:
@@ -278,6 +278,6 @@ def _unshared(message: Message) -> Message:
     """The message, or a copy if its receiver could change it: it is delivered in many orders."""
     try:
         hash(message)
-    except (TypeError, NeedsNumbers):
+    except TypeError, NeedsNumbers:
         return deepcopy(message)
     return message

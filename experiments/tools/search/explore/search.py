@@ -51,7 +51,7 @@ class ChangesState(Exception):
 class Search:
     """One search. Its attributes tell how far it has got."""
 
-    def __init__(self, space: Space, limits: Limits, watch: Callable[["Search"], None] = lambda _: None) -> None:
+    def __init__(self, space: Space, limits: Limits, watch: Callable[[Search], None] = lambda _: None) -> None:
         self.space = space
         self.parents: dict[State, State | None] = {}  # all states so far
         self.steps = 0  # that were taken, also to known states

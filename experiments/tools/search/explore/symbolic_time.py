@@ -130,7 +130,7 @@ class Time:
 
     __radd__ = __add__
 
-    def __neg__(self) -> "Time":
+    def __neg__(self) -> Time:
         return Time(tuple((variable, -factor) for variable, factor in self.terms), -self.offset_ns)
 
     def __sub__(self, other: Any) -> Any:
@@ -139,7 +139,7 @@ class Time:
     def __rsub__(self, other: Any) -> Any:
         return -self + other
 
-    def __abs__(self) -> "Time":
+    def __abs__(self) -> Time:
         return -self if self < 0 else self
 
     def __le__(self, other: Any) -> bool:
@@ -176,7 +176,7 @@ class Time:
     def __repr__(self) -> str:
         return format(self)
 
-    def __deepcopy__(self, _: object = None) -> "Time":
+    def __deepcopy__(self, _: object = None) -> Time:
         return self
 
     __copy__ = __deepcopy__

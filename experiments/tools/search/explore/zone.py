@@ -21,10 +21,10 @@ class Guard(NamedTuple):
     right: Variable
     most_ns: int
 
-    def negated(self) -> "Guard":
+    def negated(self) -> Guard:
         return Guard(self.right, self.left, -self.most_ns - 1)
 
-    def renamed(self, names: Mapping[Variable, Variable]) -> "Guard":
+    def renamed(self, names: Mapping[Variable, Variable]) -> Guard:
         return Guard(names.get(self.left, self.left), names.get(self.right, self.right), self.most_ns)
 
 
@@ -42,7 +42,7 @@ class Zone:
         left, right, most_ns = guard
         return (0 if left == right else self.bounds_ns.get((left, right), inf)) <= most_ns
 
-    def where(self, guards: Iterable[Guard]) -> "Zone | None":
+    def where(self, guards: Iterable[Guard]) -> Zone | None:
         """The part in which all guards hold; None if there is none."""
         zone = self
         for guard in guards:
@@ -51,7 +51,7 @@ class Zone:
             zone = zone.assuming(guard)
         return zone
 
-    def assuming(self, guard: Guard) -> "Zone":
+    def assuming(self, guard: Guard) -> Zone:
         """The part in which a guard holds. There must be one."""
         if self.implies(guard):
             return self
@@ -68,12 +68,12 @@ class Zone:
     def variables(self) -> set[Variable]:
         return {variable for pair in self.bounds_ns for variable in pair}
 
-    def only(self, kept: Iterable[Variable]) -> "Zone":
+    def only(self, kept: Iterable[Variable]) -> Zone:
         """What it says of these variables, ZERO and NEXT."""
         known = {ZERO, NEXT, *kept}
         return Zone({pair: ns for pair, ns in self.bounds_ns.items() if known.issuperset(pair)})
 
-    def renamed(self, names: Mapping[Variable, Variable]) -> "Zone":
+    def renamed(self, names: Mapping[Variable, Variable]) -> Zone:
         name = names.get
         return Zone({(name(left, left), name(right, right)): ns for (left, right), ns in self.bounds_ns.items()})
 

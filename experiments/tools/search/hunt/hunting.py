@@ -240,7 +240,7 @@ def hunt(
                 unfinished = search(target, progress, effort, noted, in_real_time, remote=remote)
         except KeyboardInterrupt:
             keeper.is_interrupted = True
-        except (FabricError, StoreError):
+        except FabricError, StoreError:
             saved_progress.save(path, progress)
             raise
         saved_progress.save(path, progress)

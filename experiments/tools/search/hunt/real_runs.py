@@ -28,7 +28,7 @@ class RealRuns(RealDocuments):
 
     def try_batches(
         self, batches: Iterable[SeedBatch], deadline_s: float | None = None
-    ) -> Generator[tuple[int, list[Attempt]], None, None]:
+    ) -> Generator[tuple[int, list[Attempt]]]:
         """The index and the attempts of each batch, as they end. Raises KeyboardInterrupt."""
         return side_by_side(map(self._run_of, batches), address=self._address, most=self._most, deadline_s=deadline_s)
 

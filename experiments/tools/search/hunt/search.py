@@ -184,9 +184,7 @@ def _seed_ranges(progress: Progress, effort: Effort, chunk: int) -> Iterator[ran
         start += size
 
 
-def _in_order(
-    tasks: Iterator[SeedBatch], outcomes: Outcomes, deadline_s: float | None = None
-) -> Generator[Attempt, None, None]:
+def _in_order(tasks: Iterator[SeedBatch], outcomes: Outcomes, deadline_s: float | None = None) -> Generator[Attempt]:
     """The attempts in seed order, whichever worker finishes first, up to the first batch that ends too late."""
     submitted: dict[int, SeedBatch] = {}
     waiting: dict[int, list[Attempt]] = {}

@@ -131,7 +131,7 @@ class SearchSpace(NamedTuple):
     services: tuple[ServiceRoles, ...] = ()  # none if there is only one
     own_seeds: tuple[int, ...] = ()  # of the file's own runs; none if it has no schedule
 
-    def sized_as(self, document: dict[str, Any]) -> "SearchSpace":
+    def sized_as(self, document: dict[str, Any]) -> SearchSpace:
         """The search space with each service as large as in a drawn document, since `vary` may resize it."""
         sizes = {service.name: len(service.numbers) for service in services_in(document)}
         return self._replace(

@@ -61,7 +61,7 @@ class FaultDraws:
         self.services: tuple[ServiceRoles, ...] = ()  # none if there is only one
         self.service = ""  # the one that these draws hit
 
-    def by_service(self) -> Iterator["FaultDraws"]:
+    def by_service(self) -> Iterator[FaultDraws]:
         """The draws within each service, in random order."""
         if not self.services:
             yield self

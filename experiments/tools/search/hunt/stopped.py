@@ -19,7 +19,7 @@ class Stopped(msgspec.Struct, frozen=True, kw_only=True):
     call_s: float = 0.0
     is_stuck: bool = False
 
-    def judged(self, slowest_s: float) -> "Stopped":
+    def judged(self, slowest_s: float) -> Stopped:
         """With `is_stuck`, given the longest time that a run of the hunt has taken. A system may be slow and right."""
         is_slower = self.took_s > SLOW_FACTOR * slowest_s > 0
         is_stuck = self.by == "memory" or self.call_s > max(GRACE_S, slowest_s) or is_slower

@@ -46,6 +46,6 @@ def _ranks(values: list[Any]) -> list[int]:
     """For each value, the number of smaller ones; if they have no order, the negative number of equal ones."""
     try:
         return list(map(sorted(values).index, values))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         plain = [value if type(value) in PLAIN else None for value in values]
         return [-plain.count(value) for value in plain]

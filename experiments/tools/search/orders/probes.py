@@ -62,7 +62,7 @@ class Probes:
         self.sends_unsaved = not files or any(probed.sends_unsaved for probed in files)
         self.passed: set[int] = set()  # the probes that have run; the caller clears it
 
-    def __enter__(self) -> "Probes":
+    def __enter__(self) -> Probes:
         for module in self._modules:
             vars(module)[PROBE] = self.passed.add
         for function, _plain, probed in self._functions:
@@ -91,7 +91,7 @@ def _probed(file: str, functions: tuple[tuple[FunctionType, CodeType], ...], ind
             plain = _codes(compile(tree, file, "exec", dont_inherit=True))
             blocks, entries = _probe_functions(tree, plain, index * PER_FILE)
             probed = _codes(compile(ast.fix_missing_locations(tree), file, "exec", dont_inherit=True))
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return _Probed([], {}, {})
     kept = {function: code for function, code in functions if plain.get(_place(code)) == code}
     return _Probed(

@@ -91,7 +91,7 @@ class OrderRun:
         verdicts = verdicts_of(self._cleared, self.recording)
         return self.judged - {name for name, verdict in verdicts.items() if verdict.valid == "unknown"}
 
-    def __enter__(self) -> "OrderRun":
+    def __enter__(self) -> OrderRun:
         return self
 
     def start(self) -> None:

@@ -79,7 +79,7 @@ def with_shown_metrics(listing: Listing) -> Listing:
     entries = [entry for design in _newest(_matching_designs(listing)) for entry in design]
     try:
         table = _compared(entries, ()).table
-    except (BadRequest, StoreError):
+    except BadRequest, StoreError:
         return listing
     names = dict.fromkeys((*(column.name for column in table.shown), listing.sort))
     return listing._replace(metrics=[name for name in names if name in listing.all_metrics])

@@ -114,7 +114,7 @@ class Replica:
     def __init__(self) -> None:
         self.log, self.whole = Partition(), Partition()
 
-    def follow(self, leader: "Replica", most: int) -> bool:
+    def follow(self, leader: Replica, most: int) -> bool:
         """Ask once. Returns whether it has nothing now that the leader has not."""
         fetch(leader.log, self.log, most)
         agrees = leader.log.fork(self.log.end, self.log.last_epoch) is None

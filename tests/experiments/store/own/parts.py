@@ -33,7 +33,7 @@ class Limits(Settings, frozen=True):
 
 class Noted(Event, frozen=True, tag="noted"):
     mood: Mood
-    span: "Span"
+    span: Span
     cell: Cell | None
     raw: bytes
     seen: frozenset[int]

@@ -118,7 +118,7 @@ class Model:
         """
         return list(unknown)
 
-    def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> "Model":
+    def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
         """A model with smaller states that gives the same verdict on these operations."""
         return self
 
@@ -141,7 +141,7 @@ class Model:
         """Whether a state has the needed value, or can reach it by appends alone."""
         return bool(state == needed)
 
-    def starting_from(self, value: Any) -> "Model":
+    def starting_from(self, value: Any) -> Model:
         """The same model with another initial value, as `--initial` gives it. Raises UnusableModel if it can't be."""
         other: Model = type(self)()
         other.initial = value

@@ -108,7 +108,7 @@ def _cluster_of(cluster: dict[str, Any], count: int) -> dict[str, Any]:
     return {**cluster, "regions": regions}
 
 
-def _servers(value: Any) -> Iterator["re.Match[str]"]:
+def _servers(value: Any) -> Iterator[re.Match[str]]:
     """The names of servers in some steps."""
     for path, leaf in leaves(value):
         if path[-1] != "name" and isinstance(leaf, str) and (name := _SERVER.fullmatch(leaf)):

@@ -128,7 +128,7 @@ class StillFails:
             raise OutOfBudget
         try:
             trial = self._try(document, with_digest=False)
-        except (InvalidFile, SeveralRuns):
+        except InvalidFile, SeveralRuns:
             return None
         self.runs += 1
         self._watch(self.runs)
