@@ -19,7 +19,7 @@ from splitbrain.actors.errors import LOST, SERVICE_ERROR_KINDS, outcome_of
 from splitbrain.actors.history import Unanswered
 from splitbrain.actors.member_news import MemberNews
 from splitbrain.actors.message import Message, NodeId, Value
-from splitbrain.actors.node import Actor, Handler, Node
+from splitbrain.actors.node import Actor, Handler, Node, TimerTable
 from splitbrain.actors.refusals import ConnectionRefused, ConnectionReset, GoAway
 from splitbrain.actors.request import (
     Command,
@@ -508,7 +508,7 @@ class Caller(Actor):
             self.node.set_timer("deadline", max(0, self.deadlines[0][0] - now_ns))
 
     handlers: ClassVar = {Redirect: on_redirect}
-    timers: ClassVar = {"deadline": on_deadline, "pause": on_pause, "retry": on_retry}
+    timers: ClassVar[TimerTable] = {"deadline": on_deadline, "pause": on_pause, "retry": on_retry}
 
 
 CONNECTION_HANDLERS: Mapping[type[Message], Handler] = {

@@ -139,6 +139,8 @@ class Node(Protocol):
 
 Handler = Callable[[Any, NodeId, Any], None]
 TimerHandler = Callable[..., None]
+# For a class whose subclasses add timers: from `Actor.timers`, mypy infers a table of only that class's methods.
+TimerTable = dict[str, Callable[[Any], None] | Callable[[Any, Any], None]]
 
 Growing: TypeAlias = str | tuple[str | int, ...]
 """The name of a value that never decreases: a string, or a tuple of parts."""

@@ -5,12 +5,25 @@ seconds, so sides that alternate have the same chance of a quiet moment. A ratio
 """
 
 from collections.abc import Callable, Hashable, Mapping
-from typing import TypeVar
+from typing import Protocol, TypeVar, overload
 
 Name = TypeVar("Name", bound=Hashable)
 Sample = TypeVar("Sample")
+Ordered = TypeVar("Ordered", bound=float | tuple[float, ...])
 
 
+class _Extreme(Protocol):
+    """`min` or `max`. They need an overload of their own: mypy infers `object` from them for a plain `Callable`."""
+
+    def __call__(self, samples: list[Ordered], /) -> Ordered: ...
+
+
+@overload
+def alternate(sides: Mapping[Name, Callable[[], Ordered]], *, rounds: int, best: _Extreme) -> dict[Name, Ordered]: ...
+@overload
+def alternate(
+    sides: Mapping[Name, Callable[[], Sample]], *, rounds: int, best: Callable[[list[Sample]], Sample]
+) -> dict[Name, Sample]: ...
 def alternate(
     sides: Mapping[Name, Callable[[], Sample]], *, rounds: int, best: Callable[[list[Sample]], Sample]
 ) -> dict[Name, Sample]:

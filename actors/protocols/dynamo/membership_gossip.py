@@ -19,7 +19,7 @@ from typing import ClassVar
 from splitbrain.actors.events.members import Health, HealthChanged, Place, PlaceChanged
 from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, Message, NodeId
-from splitbrain.actors.node import Actor, Node
+from splitbrain.actors.node import Actor, Node, TimerTable
 from splitbrain.actors.settings import SECOND, Settings
 
 ALIVE, SUSPECT, DEAD = 0, 1, 2
@@ -254,5 +254,5 @@ class Gossip(Actor):
         return tuple(self.records[node] for node in fresh)
 
     handlers: ClassVar = {Exchange: on_exchange, AwayToo: _on_away_too}
-    timers: ClassVar = {"seeds_silent": _widen_request}
+    timers: ClassVar[TimerTable] = {"seeds_silent": _widen_request}
     events: ClassVar[tuple[type[Event], ...]] = (HealthChanged, PlaceChanged)

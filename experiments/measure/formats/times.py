@@ -80,7 +80,7 @@ def _scaled(times: NDArray[Any], scale: int) -> Ints:
     present = known(times)
     filled = np.where(present, times, 0)
     whole = np.floor(filled)  # scaled separately: a float has too few digits for an epoch in ns
-    ns = whole.astype(np.int64) * scale + np.rint((filled - whole) * scale).astype(np.int64)
+    ns: Ints = whole.astype(np.int64) * scale + np.rint((filled - whole) * scale).astype(np.int64)
     return np.where(present, ns, NEVER_NS)
 
 

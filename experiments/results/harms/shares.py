@@ -83,7 +83,7 @@ def _usual_ops_s(series: ClassCounts, impact: Impact, groups: Sequence[int], *, 
         share = 1.0
         if chosen != all_groups:
             answers = calm_answers if calm_answers[all_groups].any() else series.answers
-            share = answers[chosen].sum() / max(1, answers[all_groups].sum())
+            share = answers[chosen].sum() / max(1, int(answers[all_groups].sum()))
         workload = series.facts.users[chosen[0]].workload
         usual_ops_s += share * impact.usual_throughputs_ops_s.get(workload, 0)
     return usual_ops_s

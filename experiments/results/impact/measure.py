@@ -58,7 +58,7 @@ def harm_of(run: CountedRun, joined: Joined, usual: Evidence, *, within: Span) -
         row=row,
         count=count,
         usual_share=first.usual_share,
-        traffic_share=float(requests.due.sum() / max(1, run.requests.due.sum())),
+        traffic_share=float(requests.due.sum() / max(1, int(run.requests.due.sum()))),
         is_throughout=_fills(spans, union(faults or [within])),
         is_after_heal=all(run.is_healed(Span(part.felt_ns, part.span.end_ns)) for part in parts),
         follows_heal=all(facts.turns.is_healed(row, part.felt_ns) for part in parts),

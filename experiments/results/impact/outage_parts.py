@@ -46,7 +46,7 @@ def _is_usual_pause(part: Part) -> bool:
     """Whether nothing failed in an outage, and its users wait about as long now and then without any fault."""
     usual_waits = [part.marked.period.run.usual.waits.get(group) for group in part.users]
     limit_ns = max((slow_from_ns(usual.p50_ns, usual) for usual in usual_waits if usual), default=0)
-    return part.slot == "slow" and part.marked.requests.waits_ns.max() < limit_ns
+    return part.slot == "slow" and bool(part.marked.requests.waits_ns.max() < limit_ns)
 
 
 def _felt_ns(run: CountedRun, outage: Span, waiting: Requests) -> int:

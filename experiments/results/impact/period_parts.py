@@ -94,7 +94,7 @@ def _trimmed(whole: Part, spans: Sequence[Span]) -> Iterator[Part]:
     """A part for each of some spans that has a marked request."""
     marked, period = whole.marked, whole.marked.period
     numbers = np.searchsorted([span.begin_ns for span in spans[1:]], marked.requests.counted_ns, "right")
-    for number in np.unique(numbers[marked.counts > 0]):
+    for number in np.unique(numbers[marked.counts > 0]).tolist():
         in_span = marked.where(numbers == number)
         span = _harmed_span(in_span, spans[number], period.of(whole.users, period.requests.during(spans[number])))
         trimmed = in_span.where((in_span.counts > 0) | in_span.requests.is_during(span))

@@ -124,7 +124,7 @@ class _Arrivals:
         self._is_closed_loop = evidence.facts.is_closed(users)
         self._is_whole_workload = users in evidence.facts.workloads()
         self._requests = evidence.requests.where(evidence.requests.of(users))
-        self._interval_ns = evidence.facts.span.end_ns / max(1, self._requests.sizes.sum())
+        self._interval_ns = evidence.facts.span.end_ns / max(1, float(self._requests.sizes.sum()))
         self._all_ended_ns = np.maximum.accumulate(self._requests.ended_ns)  # of each request and all before it
 
     @cached_property
@@ -210,7 +210,9 @@ class _Arrivals:
         elif inside.sizes.sum() < LEAST_REQUESTS:
             return False
         else:
-            needs_no_test = pause_ns >= LONG_NS and (self._is_whole_workload or inside.sizes.sum() >= LONG_REQUESTS)
+            needs_no_test = pause_ns >= LONG_NS and (
+                self._is_whole_workload or int(inside.sizes.sum()) >= LONG_REQUESTS
+            )
 
         if needs_no_test:
             return True
@@ -225,7 +227,7 @@ class _Arrivals:
     def _before_and_inside(self, pause: Span) -> tuple[RequestColumns, RequestColumns]:
         """The side before a pause, the nearest request first; and its own requests."""
         requests = self._requests
-        first, stop = requests.due_ns.searchsorted(pause)
+        first, stop = requests.due_ns.searchsorted(pause).tolist()
         if self._is_closed_loop:
             inside = self._waiting_in(pause)
         else:

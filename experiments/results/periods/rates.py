@@ -141,7 +141,7 @@ def _arrivals(period: RunPeriod, users: Sequence[UserGroup]) -> _Arrivals:
     return _Arrivals(evidence.requests.ended_ns[is_chosen], answers[is_chosen])
 
 
-def _ops_s(answers: int, during_ns: int) -> float:
+def _ops_s(answers: int | np.int64, during_ns: int) -> float:
     return float(answers * SECOND / during_ns) if during_ns else 0.0
 
 

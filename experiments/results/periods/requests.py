@@ -121,7 +121,7 @@ def _first_outages(requests: Requests, outages: Sequence[GroupOutage]) -> Column
     waiting_until_ns = np.maximum(requests.ended_ns, due_ns + (requests.failed > 0))  # one may fail without any wait
     for group in sorted({outage.group for outage in outages}):
         numbers = np.array([number for number, outage in enumerate(outages) if outage.group == group])
-        begins_ns, ends_ns = np.array([outages[number].span for number in numbers]).T
+        begins_ns, ends_ns = np.array([outages[number].span for number in numbers.tolist()]).T
         indexes = np.flatnonzero((requests.groups == group) & (due_ns < ends_ns[-1]))
         next_outages = ends_ns.searchsorted(due_ns[indexes], "right")
         is_met = waiting_until_ns[indexes] > begins_ns[next_outages]

@@ -117,7 +117,8 @@ class CountedRun:
 
     def is_of(self, users: Collection[UserGroup], groups: Column) -> Mask:
         """Which of some indexes into `Facts.users` stand for these users."""
-        return np.array([group in users for group in self.facts.users], bool)[groups]
+        is_chosen: Mask = np.array([group in users for group in self.facts.users], bool)
+        return is_chosen[groups]
 
     def usual_p50s_ns(self, requests: Requests) -> NDArray[np.float64]:
         """For each of some requests, the usual median wait of its group; 0 if that has none."""

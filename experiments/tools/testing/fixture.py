@@ -73,7 +73,8 @@ class PytestFixture:
             file = Path(os.path.abspath(experiment_file(Path(experiment))))
             saved = self._counterexamples(file, arguments)
             if (failure := saved.first_failing()) is None:
-                result = library.hunt(file, **arguments | {"store": self._hunt_store(arguments["store"])})
+                hunt_arguments: dict[str, Any] = {**arguments, "store": self._hunt_store(arguments["store"])}
+                result = library.hunt(file, **hunt_arguments)
                 failure = saved.failure_of(result)
             if failure is not None:
                 raise AssertionError(failure.text(self._settings.cwd))

@@ -180,7 +180,7 @@ def _clashes(operations: Operations, start: int | None) -> list[Clash]:
     by_key: dict[int, Clash] = {}
     for cluster in np.flatnonzero(~written & ~initial).tolist():
         by_key.setdefault(
-            int(key[begins[cluster]]), Clash(int(key[begins[cluster]]), "never-written", (begins[cluster],))
+            int(key[begins[cluster]]), Clash(int(key[begins[cluster]]), "never-written", (int(begins[cluster]),))
         )
     write_of = np.repeat(begins, sizes)
     early = ~writes & writes[write_of] & (end < call[write_of])
@@ -213,7 +213,7 @@ def _overlaps(clusters: Clusters, counts: NDArray[np.bool_], operations: Operati
     # Sorted by their begin, zones overlap iff two neighbours do.
     meets = np.flatnonzero((key[1:] == key[:-1]) & (begin[1:] < stop[:-1]))
     for index in meets.tolist():
-        rows = _witnesses(clusters, (forward[index], forward[index + 1]), operations)
+        rows = _witnesses(clusters, (int(forward[index]), int(forward[index + 1])), operations)
         clashes.append(Clash(int(key[index]), "two values at once", rows))
     backward = np.flatnonzero(counts & (clusters.first_end >= clusters.last_call))
     if not len(forward) or not len(backward):
@@ -227,7 +227,7 @@ def _overlaps(clusters: Clusters, counts: NDArray[np.bool_], operations: Operati
     around = np.maximum(before, 0)
     inside = (before >= 0) & (key[around] == clusters.key[backward]) & (clusters.first_end[backward] < stop[around])
     for index in np.flatnonzero(inside).tolist():
-        rows = _witnesses(clusters, (forward[around[index]], backward[index]), operations)
+        rows = _witnesses(clusters, (int(forward[around[index]]), int(backward[index])), operations)
         clashes.append(Clash(int(clusters.key[backward[index]]), "value inside another", rows))
     return clashes
 

@@ -58,7 +58,8 @@ class _Timeline:
 
     def first_causes(self, requests: Requests) -> NDArray[np.object_]:
         """For each request, the first cause that held since it was due."""
-        return self._causes[self._spans[:, 1].searchsorted(requests.due_ns, "right")]
+        causes: NDArray[np.object_] = self._causes[self._spans[:, 1].searchsorted(requests.due_ns, "right")]
+        return causes
 
 
 class _BestCauses:
