@@ -6,10 +6,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import js from "@eslint/js";
 import { analyze } from "eslint-scope";
-import { parse } from "espree";
+import { latestEcmaVersion as ecmaVersion, parse } from "espree";
 import globals from "globals";
-
-const ecmaVersion = 2024;
 
 function scriptsIn(folder) {
   const names = readdirSync(folder).filter((name) => name.endsWith(".js"));
@@ -22,7 +20,7 @@ function declaredIn(path) {
   try {
     tree = parse(readFileSync(path, "utf8"), { ecmaVersion, range: true });
   } catch (error) {
-    throw new Error(`${path}:${error.lineNumber}: ${error.message}`);
+    throw new Error(`${path}:${error.lineNumber}: ${error.message}`, { cause: error });
   }
   const declared = {};
   for (const { name, defs } of analyze(tree, { ecmaVersion }).globalScope.variables) {
