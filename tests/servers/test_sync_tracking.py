@@ -9,6 +9,7 @@ from contextlib import contextmanager
 import pytest
 from support import file_writer
 from support.real_servers import HOSTS, needs
+from support.stepper import LINUX_CALLS
 from support.waiting import until
 
 from splitbrain.actors.real.addresses import NETMASK, address_of
@@ -56,7 +57,7 @@ def run(folder, command, setup="", **fields):
 
 
 def test_each_way_to_sync_is_seen_or_refused(folder):
-    run(folder, shlex.join([sys.executable, "-I", file_writer.__file__]))
+    run(folder, shlex.join([sys.executable, "-BIc", LINUX_CALLS + "from support.file_writer import main; main()"]))
     Disk(folder).lose_power()
     assert {file.name: file.read_text() for file in folder.iterdir()} == file_writer.AFTER_POWER_LOSS
 
@@ -91,6 +92,7 @@ writes = {
     "retry": lambda file: None,
     "pwrite": lambda file: os.pwrite(file, b"n", 0),
     "pwritev": lambda file: os.pwritev(file, [b"n", b"e"], 0),
+    "pwritev2": lambda file: pwritev2(file, [b"n", b"e"], 0),
     "write": lambda file: (os.lseek(file, 0, os.SEEK_SET), os.write(file, b"n")),
     "elsewhere": lambda file: os.pwrite(file, b"x", 4096),
 }
@@ -108,14 +110,15 @@ os.rename("write", "unsynced name")
 def test_only_a_write_saves_a_failed_block_and_only_its_folders_sync_a_name(folder):
     state = fsyncs.shared_state(folder.with_suffix(".syncs"))
     state.fails = True
-    program = shlex.join([sys.executable, "-ISc", AFTER_A_FAILED_SYNC])
+    program = shlex.join([sys.executable, "-BISc", LINUX_CALLS + AFTER_A_FAILED_SYNC])
     with running(folder, program, tracks_writes=True, names=UNDONE) as container:
-        until(lambda: state.failed > 5)
+        until(lambda: state.failed > 6)
         state.fails = False
         await_success(container, Exited)
     Disk(folder).lose_power()
     saved = {file.name: file.read_bytes()[:3] == b"new" for file in folder.iterdir()}
-    assert saved == {"retry": False, "pwrite": True, "pwritev": True, "write": True, "elsewhere": False}
+    rewritten = dict.fromkeys(("pwrite", "pwritev", "pwritev2", "write"), True)
+    assert saved == rewritten | {"retry": False, "elsewhere": False}
 
 
 def test_files_beyond_disk_size_end_the_container(folder):

@@ -7,6 +7,8 @@ import os
 import struct
 import threading
 
+from support.linux_calls import RWF_DSYNC, libc, pwritev2, submit
+
 DURABLE = (
     *("before-sync", "appended", "overwritten", "truncated", "renamed", "moved-in", "other-descriptor", "thread"),
     *("read-only", "dsync", "dsync-renamed", "dsync-reopened", "dsync-unnamed", "rwf-dsync", "aio-sync", "aio-dsync"),
@@ -15,8 +17,6 @@ DURABLE = (
 LOST = ("never-synced", "renamed-unsynced", "reused-inode", "range", "openat2")
 AFTER_POWER_LOSS = dict.fromkeys(DURABLE, "old") | dict.fromkeys(LOST, "")
 IO_URING_SETUP, OPENAT2 = 425, 437
-
-libc = ctypes.CDLL(None, use_errno=True)
 
 
 def written(name, flags=os.O_CREAT, content=b"old"):
@@ -28,20 +28,6 @@ def written(name, flags=os.O_CREAT, content=b"old"):
 def synced(name):
     os.fsync(descriptor := written(name))
     return descriptor
-
-
-def submit(descriptor, operation, flags=0, data=b""):
-    """Execute one request of Linux AIO. Raises OSError."""
-    setup, send, receive = (206, 209, 208) if os.uname().machine == "x86_64" else (0, 2, 4)
-    context, buffer, one = ctypes.c_ulong(), ctypes.create_string_buffer(data), ctypes.c_long(1)
-    fields = (flags, operation, descriptor, ctypes.addressof(buffer) if data else 0, len(data))
-    request = ctypes.create_string_buffer(struct.pack("12xIH2xIQQ24x", *fields))
-    assert libc.syscall(setup, 1, ctypes.byref(context)) == 0
-    assert libc.syscall(send, context, one, struct.pack("P", ctypes.addressof(request))) == 1
-    event = ctypes.create_string_buffer(32)
-    assert libc.syscall(receive, context, one, one, event, None) == 1
-    if (result := struct.unpack("16xq8x", event)[0]) < 0:
-        raise OSError(-result, os.strerror(-result))
 
 
 def with_sync_calls():
@@ -84,16 +70,16 @@ def without_sync_calls():
     unnamed = written(".", os.O_TMPFILE | os.O_DSYNC)
     os.link(str(unnamed), "dsync-unnamed", src_dir_fd=os.open("/proc/self/fd", os.O_RDONLY))
     assert (libc.open(b"missing", os.O_DSYNC), ctypes.get_errno()) == (-1, errno.ENOENT)
-    os.pwritev(written("rwf-dsync"), [b"old"], 0, os.RWF_DSYNC)
+    pwritev2(written("rwf-dsync"), [b"old"], 0, RWF_DSYNC)
     submit(written("aio-sync"), 2)
-    submit(written("aio-dsync"), 1, os.RWF_DSYNC, b"old")
+    submit(written("aio-dsync"), 1, RWF_DSYNC, b"old")
     for name, flags in ((b"dsync-openat2", os.O_DSYNC), (b"openat2", 0)):
         how = struct.pack("QQQ", os.O_CREAT | os.O_RDWR | flags, 0o600, 0)
         os.write(libc.syscall(OPENAT2, os.open(".", os.O_RDONLY), name, how, ctypes.c_size_t(len(how))), b"old")
     assert (libc.syscall(IO_URING_SETUP, 0, 0, 0, 0), ctypes.get_errno()) == (-1, errno.ENOSYS)
 
 
-if __name__ == "__main__":
+def main():
     with_sync_calls()
     without_sync_calls()
     with_new_names()

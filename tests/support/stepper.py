@@ -21,6 +21,9 @@ SANITIZERS = ["-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 ENVIRONMENT = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
 WALL_OFFSET_NS = 1_700_000_000 * 10**9
 MOST_STEPS = 200_000
+TESTS = Path(__file__).parents[1]
+# The first line of a program that needs them. An isolated Python does not find `support` by itself.
+LINUX_CALLS = f"import sys; sys.path.append({str(TESTS)!r}); from support.linux_calls import *\n"
 
 
 @cache
@@ -55,7 +58,7 @@ def new_node(seed=1, visible=(), number=1, shared_paths=()):
     """A node, by default n1. Its stepper must exit cleanly, so a sanitizer's report fails the test."""
     require("virtual-servers")
     hosts = "127.0.0.1 localhost\n10.77.0.1 n1\n"
-    paths = map(str, (*visible, sys.prefix, sys.base_prefix, Path(__file__).parents[1]))
+    paths = map(str, (*visible, sys.prefix, sys.base_prefix, TESTS))
     mounts = {path: path for path in paths if path.startswith(("/tmp/", "/var/tmp/", "/run/", "/dev/shm/"))}
     node = NodeStepper(
         f"n{number}",

@@ -1,7 +1,7 @@
 """Calls on files give the same results in a node as on Linux."""
 
 import pytest
-from support.stepper import assert_conforms
+from support.stepper import LINUX_CALLS, assert_conforms
 
 PRELUDE = """
 import errno, mmap, os, resource, time
@@ -12,9 +12,9 @@ file = os.open("file", os.O_RDWR | os.O_CREAT)
 reader = os.open("file", os.O_RDONLY)
 """
 PROGRAMS = {
-    "writes": """
+    "writes": f"""{LINUX_CALLS}
 print(os.write(file, b"abc"), os.writev(file, [b"d", b"ef"]), os.pwrite(file, b"X", 8), os.write(file, b""))
-print(os.pwritev(file, [b"Y"], 1, os.RWF_DSYNC), os.write(os.open("file", os.O_WRONLY | os.O_APPEND | os.O_SYNC), b"Z"))
+print(pwritev2(file, [b"Y"], 1, RWF_DSYNC), os.write(os.open("file", os.O_WRONLY | os.O_APPEND | os.O_SYNC), b"Z"))
 attempt(os.write, reader, b"a"), attempt(os.pwrite, file, b"a", -1)
 print(os.read(reader, 99), os.lseek(file, 0, os.SEEK_CUR))
 """,

@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from support.stepper import assert_conforms, command_for, new_node, run_to_exit
+from support.stepper import LINUX_CALLS, assert_conforms, command_for, new_node, run_to_exit
 
 from splitbrain.cluster.failures import OutsideWrite
 from splitbrain.cluster.processes.private_folders import clear_run
@@ -30,7 +30,7 @@ CHANGES = {
 HARMLESS = """
 for path in ("/dev/null", "/dev/stderr", "/dev/fd/1", "/tmp/own", "/var/tmp/own", "/run/own", "/dev/shm/own", "own"):
     open(path, "w")
-open(f"/proc/self/fd/{os.memfd_create('memory')}", "w")
+open(f"/proc/self/fd/{memfd_create('memory')}", "w")
 os.makedirs(f"{out}/empty", exist_ok=True)
 os.fsync(os.open(f"{out}/old", os.O_RDONLY | os.O_CREAT))
 for fails in (lambda: os.unlink(f"{out}/missing"), lambda: os.mkdir(f"{out}/__pycache__")):
@@ -85,7 +85,7 @@ def test_a_change_outside_the_node_is_named_before_it_happens(out, code, name):
 
 def test_harmless_writes_go_on(out):
     before = state_of(out)
-    assert run(HARMLESS, out) == "failed\nfailed\n"
+    assert run(LINUX_CALLS + HARMLESS, out) == "failed\nfailed\n"
     assert state_of(out) == before
 
 

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from support.stepper import command_for, new_node, run_in_node, run_to_exit
+from support.stepper import LINUX_CALLS, command_for, new_node, run_in_node, run_to_exit
 
 FACTS = """
 import ctypes, mmap, os, resource, _socket as s
@@ -13,7 +13,7 @@ for folder in (".", "/tmp", "/var/tmp", "/run", "/dev/shm"):
     os.mkdir(f"{folder}/new")
     print(os.stat(folder), os.stat(f"{folder}/new"), os.stat(f"{folder}/new").st_ctime_ns, os.statvfs(folder))
     os.rmdir(f"{folder}/new")
-print([os.stat(file) for file in (os.pipe()[0], os.memfd_create("a"), "/proc/self/fd", "/dev/null", "/etc/hosts")])
+print([os.stat(file) for file in (os.pipe()[0], memfd_create("a"), "/proc/self/fd", "/dev/null", "/etc/hosts")])
 print(os.readlink(f"/proc/self/fd/{os.pipe()[0]}"))
 print(resource.getrusage(0), os.times(), os.uname(), os.sysconf("SC_AVPHYS_PAGES"), os.getloadavg())
 for name in "meminfo cpuinfo stat uptime self/stat self/statm self/status self/io sys/kernel/random/uuid".split():
@@ -21,8 +21,9 @@ for name in "meminfo cpuinfo stat uptime self/stat self/statm self/status self/i
 for name in "net/dev net/route self/cgroup sys/fs/file-max 1/stat 1/maps".split():
     print(open(f"/proc/{name}").read())
 print(os.read(os.open("stat", os.O_RDONLY, dir_fd=os.open("/proc/self", os.O_RDONLY)), 999))
-random, drawn = os.open("/dev/urandom", os.O_RDONLY), [bytearray(8), bytearray(8)]
-print(os.pread(random, 8, 0), os.readv(random, drawn[:1]), os.preadv(random, drawn[1:], 0), drawn)
+random, drawn = os.open("/dev/urandom", os.O_RDONLY), [bytearray(8) for _ in range(3)]
+print(os.pread(random, 8, 0), os.readv(random, drawn[:1]), os.preadv(random, drawn[1:2], 0))
+print(preadv2(random, drawn[2:], 0), drawn)
 unix, netlink = ([s.socket(family, s.SOCK_DGRAM) for _ in range(3)] for family in (s.AF_UNIX, s.AF_NETLINK))
 unix[0].bind(""), unix[1].setsockopt(s.SOL_SOCKET, s.SO_PASSCRED, 1), unix[1].sendto(b"x", unix[0].getsockname())
 netlink[0].bind((0, 0)), netlink[1].bind((0, 0)), netlink[2].send(bytes(16))
@@ -36,9 +37,9 @@ print(ctypes.string_at(getauxval(25), 16), open("/dev/urandom", "rb").read(8))
 
 
 def facts_across_a_crash(node):
-    before = run_to_exit(node, command_for(FACTS))
+    before = run_to_exit(node, command_for(LINUX_CALLS + FACTS))
     node.kill_all()
-    return (before + run_to_exit(node, command_for(FACTS))).splitlines()
+    return (before + run_to_exit(node, command_for(LINUX_CALLS + FACTS))).splitlines()
 
 
 def test_two_nodes_with_one_seed_see_the_same():

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from support.stepper import assert_conforms, command_for, new_node, run_to_exit
+from support.stepper import LINUX_CALLS, assert_conforms, command_for, new_node, run_to_exit
 
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.settings import MS
@@ -18,16 +18,15 @@ import errno, mmap, os, time
 file = os.open("file", os.O_RDWR | os.O_CREAT)
 syncing = os.open("file", os.O_WRONLY | os.O_DSYNC)
 """
-AIO = f"import sys; sys.path.append({str(Path(__file__).parents[2] / 'support')!r}); from file_writer import submit; "
 SYNCS = {
     "fsync": "os.write(file, b'new'); os.fsync(file)",
     "fdatasync": "os.pwrite(file, b'new', 0); os.fdatasync(os.open('file', os.O_RDONLY))",
     "sync": "os.write(file, b'new'); os.sync()",
     "O_DSYNC": "os.write(syncing, b'new')",
-    "RWF_DSYNC": "os.pwritev(file, [b'n', b'ew'], 0, os.RWF_DSYNC)",
-    "AIO sync": AIO + "submit(file, 1, 0, b'new'); submit(file, 2)",
-    "AIO with RWF_DSYNC": AIO + "submit(file, 1, os.RWF_DSYNC, b'new')",
-    "sendfile": "os.write(new := os.memfd_create(''), b'new'); os.sendfile(syncing, new, 0, 3)",
+    "RWF_DSYNC": LINUX_CALLS + "pwritev2(file, [b'n', b'ew'], 0, RWF_DSYNC)",
+    "AIO sync": LINUX_CALLS + "submit(file, 1, 0, b'new'); submit(file, 2)",
+    "AIO with RWF_DSYNC": LINUX_CALLS + "submit(file, 1, RWF_DSYNC, b'new')",
+    "sendfile": LINUX_CALLS + "os.write(new := memfd_create(''), b'new'); os.sendfile(syncing, new, 0, 3)",
     "splice": "reader, writer = os.pipe(); os.write(writer, b'new'); os.splice(reader, syncing, 3, None, 0)",
     "msync": "mapped = mmap.mmap(file, 0); mapped[:] = b'new'; mapped.flush()",
 }
@@ -43,7 +42,7 @@ def write_mapped(target):
 changes = [
     lambda target: os.write(target, rng.randbytes(rng.randrange(80_000))),
     lambda target: os.pwrite(target, rng.randbytes(9), rng.randrange(200_000)),
-    lambda target: os.pwritev(target, [b"end"], 0, os.RWF_APPEND),
+    lambda target: pwritev2(target, [b"end"], 0, RWF_APPEND),
     lambda target: os.lseek(target, rng.randrange(9000), os.SEEK_SET),
     lambda target: os.ftruncate(target, rng.randrange(200_000)),
     lambda target: os.close(os.open(f"/proc/self/fd/{target}", os.O_WRONLY | os.O_TRUNC)),
@@ -150,7 +149,7 @@ def test_files_beyond_disk_size_end_the_run():
 
 
 def test_a_sync_keeps_any_kind_of_change(machine):
-    assert machine.run(RANDOM_CHANGES).isdigit()
+    assert machine.run(LINUX_CALLS + RANDOM_CHANGES).isdigit()
     assert machine.disk.model.lose_power().lost_bytes == {}
 
 

@@ -4,7 +4,7 @@ import subprocess
 from pathlib import Path
 
 from support.requirements import require
-from support.stepper import command_for, new_node, run_on_linux, run_to_exit
+from support.stepper import LINUX_CALLS, command_for, new_node, run_on_linux, run_to_exit
 
 from splitbrain.cluster.processes.virtual.environment import PRELOAD_FILE
 
@@ -14,11 +14,11 @@ RANDOM_DEVICE = """
 #include <random>
 int main() { std::printf("%u", std::random_device()()); }
 """
-STATUS = """
+STATUS = f"""{LINUX_CALLS}
 import os
 open("own", "w").close()
 files = [os.__file__, "/usr", "/dev/null", "/proc/self/stat", "/run", "/dev/shm", "own", ".", "missing", "own/file"]
-for file in [*files, os.open(os.__file__, 0), os.open("own", 0), os.pipe()[0], os.memfd_create(""), 999, -100]:
+for file in [*files, os.open(os.__file__, 0), os.open("own", 0), os.pipe()[0], memfd_create(""), 999, -100]:
     try:
         print(os.stat(file))
     except OSError as error:

@@ -5,7 +5,8 @@ import signal
 import subprocess
 
 import pytest
-from support.stepper import command_for, new_node, run_in_node, run_to_exit, stepper_binary
+from support.linux_calls import pidfd_send_signal
+from support.stepper import LINUX_CALLS, command_for, new_node, run_in_node, run_to_exit, stepper_binary
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.failures import CannotStep
@@ -46,7 +47,7 @@ def test_a_kill_from_outside_is_no_exit_of_the_server():
         node.spawn(1, ["sleep", "1"])
         node.step(0, 0)
         server = os.open(node.root / "proc/2", os.O_RDONLY)
-        signal.pidfd_send_signal(server, signal.SIGKILL)
+        pidfd_send_signal(server, signal.SIGKILL)
         os.close(server)
         with pytest.raises(CannotStep, match="killed from outside"):
             node.step(2 * SECOND, 0)
@@ -76,7 +77,7 @@ def test_a_lack_of_memory_for_files_is_no_error_of_the_server(write):
         ("-n", "os.pipe()"),
         ("-n", "os.dup2(0, 999)"),
         ("-n", "_socket.socket().detach()"),
-        ("-f", "os.pwrite(os.memfd_create(''), b'x', 10**9)"),
+        ("-f", "os.pwrite(memfd_create(''), b'x', 10**9)"),
         ("-f", "os.posix_fallocate(os.open('file', os.O_RDWR | os.O_CREAT), 0, 10**9)"),
     ],
 )
@@ -86,7 +87,7 @@ def test_a_low_limit_of_the_users_shell_is_no_error_of_the_server(tmp_path, monk
     limited.chmod(0o755)
     monkeypatch.setattr("support.stepper.stepper_binary", lambda: limited)
     with pytest.raises(CannotStep, match=f"`ulimit {limit}`"):
-        run_in_node(f"import os, _socket\nwhile True: {call}")
+        run_in_node(f"{LINUX_CALLS}import os, _socket\nwhile True: {call}")
 
 
 def test_data_outside_the_node_is_named_at_its_sync_without_strict_files(tmp_path):

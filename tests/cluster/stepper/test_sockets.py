@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 from support.requirements import require
 from support.socket_nodes import on_linux, stepped
-from support.stepper import command_for, run_in_node
+from support.stepper import LINUX_CALLS, command_for, run_in_node
 
 from splitbrain.cluster.failures import CannotStep
 
-PROGRAM = shlex.join(command_for((Path(__file__).parent / "programs" / "sockets.py").read_text()))
+PROGRAM = shlex.join(command_for(LINUX_CALLS + (Path(__file__).parent / "programs" / "sockets.py").read_text()))
 ONE_NODE = [f"{PROGRAM} serve & exec {PROGRAM} 127.0.0.1"]
 TWO_NODES = [f"exec {PROGRAM} 10.77.0.2", f"exec {PROGRAM} serve"]
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from support.stepper import assert_conforms, run_in_node
+from support.stepper import LINUX_CALLS, assert_conforms, run_in_node
 
 PRELUDE = """
 import os, select, time, _socket as s, _struct as struct
@@ -74,9 +74,9 @@ join = blocked(0, lambda: os.read(r, 9)); os.dup2(a.fileno(), r); b.send(b'new')
     "a poll follows its descriptor": """
 p = select.poll(); p.register(r, select.POLLIN); join = blocked(7, p.poll)
 os.dup2(a.fileno(), r); os.write(w, b'old'); time.sleep(0.005); b.send(b'new'); os.close(w); join()""",
-    "transfers with flags": """
-child(lambda: print(os.pwritev(w, [data[:9], data[9:]], -1, os.RWF_HIPRI))); os.close(w)
-print(os.preadv(r, [bytearray(2)], -1, os.RWF_HIPRI), read_all(r) == data[2:])""",
+    "transfers with flags": f"""{LINUX_CALLS}
+child(lambda: print(pwritev2(w, [data[:9], data[9:]], -1, RWF_HIPRI))); os.close(w)
+print(preadv2(r, [bytearray(2)], -1, RWF_HIPRI), read_all(r) == data[2:])""",
     "a full backlog": """
 listener = s.socket(s.AF_UNIX); listener.bind('socket'); listener.listen(1)
 child(lambda: [listener._accept() for _ in range(5)])
@@ -142,8 +142,8 @@ def test_a_wait_conforms(case):
 
 def test_a_flag_makes_a_read_of_tcp_nonblocking():
     """Older kernels lack that."""
-    code = "a, b = connected(); attempt(os.preadv, a.fileno(), [bytearray(2)], -1, os.RWF_NOWAIT)"
-    assert run_in_node(PRELUDE + code) == "Resource temporarily unavailable\n"
+    code = "a, b = connected(); attempt(preadv2, a.fileno(), [bytearray(2)], -1, RWF_NOWAIT)"
+    assert run_in_node(LINUX_CALLS + PRELUDE + code) == "Resource temporarily unavailable\n"
 
 
 def test_a_poll_that_does_not_wait_sees_a_close():

@@ -19,6 +19,8 @@ import threading
 import time
 from socket import AF_INET6, IPPROTO_TCP, MSG_DONTWAIT, MSG_PEEK, MSG_WAITALL, SOCK_DGRAM, SOL_SOCKET
 
+from support.linux_calls import memfd_create
+
 CONTROL_PORT, PORT, CLOSED_PORT, OTHER_PORT = 7000, 7001, 7002, 7003
 SIOCGIFADDR, IP_PKTINFO, MSG_WAITFORONE = 0x8915, 8, 0x10000
 EVENTS = {name: getattr(select, "POLL" + name) for name in ("IN", "OUT", "ERR", "HUP", "RDHUP")}
@@ -258,7 +260,7 @@ def case_edge_triggered_epoll():
 
 
 def case_sendfile():
-    sock, file = connect(), os.memfd_create("bulk")
+    sock, file = connect(), memfd_create("bulk")
     os.pwrite(file, BULK, 0)
     tell("digest_of_rest(s)")
     yield os.sendfile(sock.fileno(), file, 7, 10**6), os.sendfile(sock.fileno(), file, None, 5), os.read(file, 1)
