@@ -15,6 +15,7 @@ from typing import Any, TypeVar, get_args, get_origin, get_type_hints
 
 import msgspec
 
+from splitbrain.actors.annotations import declaring_class
 from splitbrain.actors.settings import Settings
 
 INSTEAD: Mapping[Any, str] = {
@@ -133,7 +134,7 @@ def _field_errors(kind: type, name: str, seen: set[type]) -> Iterator[str]:
 
 def _is_built_in_setting(kind: type, field: str) -> bool:
     """Whether splitbrain declares this setting. Some are mappings, which no built-in actor changes or sends."""
-    owner = next((base for base in kind.__mro__ if field in inspect.get_annotations(base)), kind)
+    owner = declaring_class(kind, field)
     return issubclass(owner, Settings) and owner.__module__.startswith("splitbrain.")
 
 

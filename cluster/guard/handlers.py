@@ -2,10 +2,11 @@
 
 from collections.abc import Callable
 from functools import lru_cache, partial
-from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction, signature
+from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction
 from types import FunctionType
 from typing import Any
 
+from splitbrain.actors.annotations import signature_of
 from splitbrain.actors.node import Handler
 from splitbrain.actors.service_engine import Misuse
 from splitbrain.cluster.models.corrupted import handlers_of
@@ -44,7 +45,7 @@ def _mistake(handler: FunctionType, parameters: tuple[str, ...]) -> str:
     if iscoroutinefunction(handler) or isasyncgenfunction(handler) or isgeneratorfunction(handler):
         return "it can't use async or yield; write a plain def, and go on in the handler of a message or a timer"
     try:
-        signature(handler, follow_wrapped=False).bind(*parameters)
+        signature_of(handler, follow_wrapped=False).bind(*parameters)
     except TypeError:
         return f"it must take ({', '.join(parameters)})"
     return ""

@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import sys
+from annotationlib import Format
 from hashlib import blake2b
 from importlib import import_module
 
@@ -16,6 +17,7 @@ from support.command import ROOT, refused, splitbrain
 from support.debugging import session_of, written
 from support.releases import DIGESTS, FINDINGS, RELEASED, RELEASES, digest_of, relocated, runs_program
 
+from splitbrain.actors.annotations import signature_of
 from splitbrain.experiments.define.defaults import CHANGES, COUNTS_VOTERS, CURRENT, FIRST, values_at
 from splitbrain.experiments.define.plan.actors import CATCHES_UP, DECLARES_READS, DECLARES_WAITS
 from splitbrain.experiments.define.spec.blank_keys import REFUSES_IN_STEPS
@@ -111,7 +113,11 @@ def is_declared(setting):
         return False
     if not member:
         return declared == setting
-    members = {*vars(declared), *inspect.get_annotations(declared), *inspect.signature(declared.__init__).parameters}
+    members = {
+        *vars(declared),
+        *inspect.get_annotations(declared, format=Format.FORWARDREF),
+        *signature_of(declared.__init__).parameters,
+    }
     return declared.__module__ == module.__name__ and member in members
 
 

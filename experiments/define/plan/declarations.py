@@ -2,15 +2,15 @@
 
 import dataclasses
 import enum
-import inspect
 import math
 from collections.abc import Iterator
 from contextlib import suppress
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
 
 import msgspec
 
+from splitbrain.actors.annotations import declares
 from splitbrain.actors.client import Client
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Unit
@@ -90,7 +90,7 @@ class Declarations:
             yield f"    supported_faults = {self._value(tuple(kind.supported_faults))}"
 
     def _struct(self, kind: type[msgspec.Struct]) -> Iterator[str]:
-        fields = [field for field in msgspec.structs.fields(kind) if field.name in inspect.get_annotations(kind)]
+        fields = [field for field in msgspec.structs.fields(kind) if declares(kind, field.name)]
         head = [self.name_of(base) for base in kind.__bases__ if issubclass(base, msgspec.Struct)]
         head += [f"{name}={value!r}" for name in _OPTIONS if (value := getattr(kind.__struct_config__, name))]
         head += ["kw_only=True"] if any(field.name not in kind.__match_args__ for field in fields) else []
@@ -121,7 +121,7 @@ class Declarations:
             return f"typing.Annotated[{self._type(parts[0])}, {units[0]}]" if units else self._type(parts[0])
         if origin is Literal:
             return f"typing.Literal[{', '.join(map(self._value, parts))}]"
-        if origin is Union or origin is UnionType:
+        if origin is Union:
             return " | ".join(map(self._type, parts))
         if origin in _NAMES:
             return f"{_NAMES[origin]}[{', '.join(map(self._type, parts))}]" if parts else _NAMES[origin]

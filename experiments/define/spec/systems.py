@@ -1,9 +1,9 @@
 """Resolves the system that a file or a plan names: a row of SYSTEMS, or a user-defined class."""
 
-import inspect
 from collections.abc import Iterator
 from typing import Any
 
+from splitbrain.actors.annotations import signature_of
 from splitbrain.actors.client import Request
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Actor
@@ -42,7 +42,7 @@ def _wrong_declarations(kind: type[Actor]) -> Iterator[str]:
     if not isinstance(kind.is_repeatable, bool):
         yield f"is_repeatable is a {type(kind.is_repeatable).__name__}; set it to True or False"
     try:
-        inspect.signature(kind.why_unsupported).bind("fault", "settings")
+        signature_of(kind.why_unsupported).bind("fault", "settings")
     except TypeError:
         yield "why_unsupported must be a class method with the parameters (cls, fault, settings)"
 

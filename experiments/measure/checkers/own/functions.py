@@ -15,6 +15,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from splitbrain.actors.annotations import signature_of
 from splitbrain.cluster.user_class import NoSuchClass, load_module
 from splitbrain.cluster.user_state import RunState
 from splitbrain.experiments.measure.checkers.own.errors import ERROR, LACKS_STATE, METRIC_ERROR
@@ -35,7 +36,7 @@ def load_function(place: str) -> Callable[[FinishedRun], Any]:
     if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
         raise NoSuchClass(f"{name} is async, but the run is over when it is called; write `def {name}(run):`")
     try:
-        inspect.signature(function).bind(None)
+        signature_of(function).bind(None)
     except TypeError, ValueError:
         raise NoSuchClass(f"{name} must take one argument, the run; write `def {name}(run):`") from None
     loaded: Callable[[FinishedRun], Any] = function

@@ -1,0 +1,21 @@
+"""Reads classes and functions whose annotations may name what only a type checker imports."""
+
+import inspect
+from annotationlib import Format, get_annotations
+from collections.abc import Callable
+from typing import Any
+
+
+def declares(kind: type, field: str) -> bool:
+    """Whether this class itself, and not only a base, has an annotation for the field."""
+    return field in get_annotations(kind, format=Format.FORWARDREF)
+
+
+def declaring_class(kind: type, field: str) -> type:
+    """The first of a class and its bases that declares a field; the class itself if none does."""
+    return next((base for base in kind.__mro__ if declares(base, field)), kind)
+
+
+def signature_of(function: Callable[..., Any], *, follow_wrapped: bool = True) -> inspect.Signature:
+    """As `inspect.signature`, which raises NameError if an annotation can't be evaluated."""
+    return inspect.signature(function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF)
