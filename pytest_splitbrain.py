@@ -33,7 +33,6 @@ SETTINGS = {
 COMMANDS = ("run", "hunt")
 COUNTEREXAMPLES = "counterexamples"
 UNTESTED, NOTE = "splitbrain_untested", "splitbrain_note"  # the names of a test's properties
-IS_SUPPORTED = hasattr(pytest, "version_tuple")  # since pytest 7
 terminals: list[int] = []
 """For each session that captures output, a copy of its standard error. A handler that hangs is named there."""
 
@@ -106,8 +105,6 @@ def _fixture_of(item: pytest.Item) -> PytestFixture:
 @pytest.fixture(name="splitbrain")
 def splitbrain_fixture(request: pytest.FixtureRequest) -> Iterator[PytestFixture]:
     """`run` and `hunt`, which fail the test unless all is ok, and `simulate`. Paths are relative to the test's file."""
-    if not IS_SUPPORTED:
-        pytest.fail(f"the fixture splitbrain needs pytest 7 or later, and this is {pytest.__version__}", pytrace=False)
     fixture = _fixture_of(request.node)
     yield fixture
     _record_properties(request.node, fixture)
@@ -177,7 +174,3 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         error = shorten(call.excinfo.value)
         if error.__traceback__ is not None:
             call.excinfo = pytest.ExceptionInfo.from_exc_info((type(error), error, error.__traceback__))
-
-
-if not IS_SUPPORTED:  # an older pytest would reject these hooks, and so end the sessions of unrelated projects
-    del pytest_addoption, pytest_sessionstart, pytest_collect_file, pytest_runtest_makereport, pytest_terminal_summary

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from functools import cache
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any, TypeAlias, Union, get_args, get_origin
 
 import msgspec
@@ -47,7 +47,7 @@ def named(value: Any, kind: Any, name: Names) -> Any:
 
 def _within(value: Any, origin: Any, args: tuple[Any, ...], name: Names) -> Any:
     """A container, with the names of nodes in its values."""
-    if origin in (Union, UnionType):
+    if origin is Union:
         kinds = [item for item in args if item is not NoneType]
         return named(value, kinds[0], name) if len(kinds) == 1 else value
     if origin is dict:

@@ -20,7 +20,7 @@ REAL_FILE = "opened a real file for writing, which no fault reaches; keep a serv
 REAL_TIME = "which runs in real time; use a timer, or `self.sleep` and `self.spawn` in a service"
 REAL_TIME_CALLS = {
     time.sleep: "called time.sleep",
-    getattr(_thread, "start_joinable_thread", _thread.start_new_thread): "started a thread",
+    _thread.start_joinable_thread: "started a thread",
 }
 
 # A profile function slows a run, and an audit hook each `id()` of the process. Only code with such names gets them.
@@ -42,12 +42,12 @@ def observing(kinds: Iterable[type[Actor]], *, may_profile: bool = True) -> Iter
     from splitbrain.cluster.guard.shared_state import described  # lazy: for users' classes
     from splitbrain.cluster.state_hashes import StateHashes  # lazy: for users' classes
 
-    found = _places_of(own)
+    found = _places_of(*own)
     if not found.names.isdisjoint(FILE_NAMES):
         _add_audit_hook()
     can_sleep = id(time.sleep) in found.references or (id(time) in found.references and "sleep" in found.names)
     can_wait = can_sleep or not found.names.isdisjoint(THREAD_NAMES)
-    if is_profiled := can_wait and may_profile and sys.getprofile() is None:  # Python 3.11 audits neither call
+    if is_profiled := can_wait and may_profile and sys.getprofile() is None:
         sys.setprofile(note_real_time)
     hashes, token = StateHashes(found.unreadable), COLLECTED.set(remarks)
     try:
@@ -67,7 +67,7 @@ def note_real_time(frame: FrameType, event: str, function: Any) -> None:
 
 
 @lru_cache(maxsize=16)
-def _places_of(kinds: tuple[type[Actor], ...]) -> Places:
+def _places_of(*kinds: type[Actor]) -> Places:
     return Places(kinds)
 
 

@@ -3,7 +3,7 @@
 As in Linux, a lost packet is sent again when a later one is acknowledged, by a tail loss probe (both RFC 8985), or
 after a timeout that doubles each time (RFC 6298). `tcp_window.py` has the congestion window, and `rto.py` the timeouts.
 
-Code that runs for each packet avoids `min` and `max`, which cost several times as much as a comparison in Python 3.11.
+Code that runs for each packet avoids `min` and `max`, which cost more than a comparison.
 The queues are lists: an empty deque takes 760 bytes, and a cluster has a connection for each pair of servers.
 """
 

@@ -4,7 +4,6 @@ Ray schedules the tasks, also on machines that join later, and repeats those who
 So a task must have no effect but its result.
 """
 
-import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Reversible
 from contextlib import suppress
@@ -15,7 +14,6 @@ import ray
 
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.guard.watchdog import GRACE_S, warn
-from splitbrain.cluster.processes.program import LOCKSTEP
 from splitbrain.cluster.processes.sent_folders import UserFiles
 from splitbrain.cluster.ray_fabric.connection import check_own_node, from_head
 from splitbrain.cluster.ray_fabric.payload import Payload, pack, send, unpack
@@ -175,9 +173,6 @@ def _task_after(losses: int) -> Any:
 def carry_out(parcel: Payload, report_start: Callable[[], float | None] | None = None) -> Any:
     """Call a function with an item; runs on a worker."""
     deadline_s = report_start() if report_start else None
-    if not os.access(LOCKSTEP, os.X_OK):  # older versions of Ray send our package without the modes of its files
-        with suppress(OSError):
-            LOCKSTEP.chmod(0o755)
     function, item = unpack(parcel)
     return function(item) if deadline_s is None else function(item, deadline_s)
 

@@ -4,7 +4,7 @@ Start with `run.py`. `experiments/views/terminal/output.py` has the results, err
 To add a command: write its file, and add it to COMMANDS, HELP and SECTIONS.
 """
 
-from __future__ import annotations  # else Python 3.14 takes `list` in them for the submodule
+from __future__ import annotations  # else Python takes `list` in them for the submodule
 
 import atexit
 import io

@@ -25,12 +25,7 @@ def unpack(parcel: bytes, store: Path) -> Path:
         with tarfile.open(fileobj=io.BytesIO(parcel), mode="r:gz") as archive:
             name = archive.getnames()[0].split("/")[0]
             hidden = store / f".{name}.parcel"
-            if hasattr(tarfile, "data_filter"):  # Python has it since 3.11.4
-                archive.extractall(hidden, filter="data")
-            elif all(map(_is_inside, archive)):
-                archive.extractall(hidden)
-            else:
-                raise tarfile.TarError("it has a link, or a path that leads outside")
+            archive.extractall(hidden, filter="data")
         path = (store / name).absolute()
         (hidden / name).rename(path)
         hidden.rmdir()
@@ -39,9 +34,3 @@ def unpack(parcel: bytes, store: Path) -> Path:
     except tarfile.TarError as error:
         raise StoreError(f"a run can't be brought into {store}: {error}") from error
     return path
-
-
-def _is_inside(member: tarfile.TarInfo) -> bool:
-    """Whether this is a file or folder that stays inside the folder to which it is extracted."""
-    path = Path(member.name)
-    return (member.isfile() or member.isdir()) and not path.is_absolute() and ".." not in path.parts

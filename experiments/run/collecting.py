@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from itertools import count
 
 COLLECT_AFTER = 50_000
-"""New objects between collections. With Python's 700 the collector takes an eighth of a short run's time."""
+"""New objects between collections. With Python's default, the collector takes a large part of a short run's time."""
 
 SELDOM = (COLLECT_AFTER, 20, 100)
 """The collector's thresholds."""
@@ -35,8 +35,7 @@ def release_last_run() -> None:
     Python's cache of attribute lookups keeps a few hundred short strings alive, and each of them a megabyte around it.
     """
     gc.collect()
-    clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache  # the first: since 3.13
-    clear_caches()
+    sys._clear_internal_caches()
 
 
 _is_own_process = False

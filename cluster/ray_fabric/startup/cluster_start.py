@@ -81,7 +81,6 @@ def _joined(given: str) -> Iterator[None]:
         join_errors.check_client(address)
         _probe_address(address)
         with _runtime_env(address) as runtime_env, join_errors.short_search_for_node():
-            # Ray 2.60 uses a token file by itself only with "auto", not with the address behind it.
             ray_init.init(ray_init.shut_down, address=given, runtime_env=runtime_env)
     except Exception as error:
         why = join_errors.explain(error, last_line(error), address)
@@ -105,8 +104,7 @@ def _leave() -> None:
 def _automatic_address() -> str:
     """RAY_ADDRESS, or that of Ray's last cluster, which may be gone; "auto" if only `ray.init` can resolve it."""
     if (resolve := private("services.get_ray_address_from_environment")) is not None:
-        with contextlib.suppress(TypeError):  # this version of Ray has another signature
-            return str(resolve(AUTO, None))
+        return str(resolve(AUTO, None))
     return os.environ.get("RAY_ADDRESS") or AUTO
 
 

@@ -1,6 +1,5 @@
 """Finds out, without Ray's long waits, why a running cluster can't be joined, and names the remedy."""
 
-import inspect
 import re
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
@@ -57,7 +56,7 @@ def short_search_for_node() -> AbstractContextManager[object]:
     """Within the context, Ray looks for this machine among a cluster's nodes for seconds instead of a minute."""
     name = "get_node_to_connect_for_driver"
     search = private(f"services.{name}")
-    if search is None or "timeout_seconds" not in inspect.signature(search).parameters:
+    if search is None:
         return nullcontext()
     return replaced(private("services"), name, partial(search, timeout_seconds=scaled_by_load(FIND_NODE_TIMEOUT_S)))
 

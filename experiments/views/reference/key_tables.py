@@ -1,6 +1,5 @@
 """The keys of a file's models in words: their allowed values and defaults, for `explain` and the documents."""
 
-import types
 from collections.abc import Iterator
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
@@ -33,7 +32,7 @@ def allowed_values(annotation: Any) -> str:
     if get_origin(annotation) is Annotated:
         mark = next((mark for mark in annotation.__metadata__ if isinstance(mark, Text)), None)
         return str(mark.written["description"]) if mark else allowed_values(annotation.__origin__)
-    if get_origin(annotation) in (Union, types.UnionType):
+    if get_origin(annotation) is Union:
         return " or ".join(allowed_values(part) for part in get_args(annotation) if part is not type(None))
     if get_origin(annotation) is Literal:
         return " or ".join(map(str, get_args(annotation)))

@@ -276,15 +276,13 @@ def test_the_switch_for_loopback_is_set_during_the_start_only(init, monkeypatch)
     assert (seen, ray_constants.ENABLE_RAY_CLUSTER) == ([False], True)
 
 
-@pytest.mark.parametrize("resolve", [None, lambda: ""], ids=["gone", "other parameters"])
-def test_an_automatic_address_that_cannot_be_resolved_is_left_to_ray(resolve, init, monkeypatch):
-    monkeypatch.setattr(services, "get_ray_address_from_environment", resolve)
+def test_an_automatic_address_that_cannot_be_resolved_is_left_to_ray(init, monkeypatch):
+    monkeypatch.delattr(services, "get_ray_address_from_environment")
     with ray_cluster("auto"):
         assert init.call_args.kwargs["address"] == "auto"
 
 
 def test_an_automatic_address_is_probed_but_ray_gets_it_as_given(listening, init, monkeypatch):
-    """Only then does Ray 2.60 use a token file without RAY_AUTH_MODE."""
     monkeypatch.setattr(services, "get_ray_address_from_environment", lambda *_: listening)
     monkeypatch.setattr(services, "find_node_ids", set)
     assert f"at {listening}: this machine is not a node" in refusal("auto")

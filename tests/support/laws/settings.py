@@ -54,7 +54,7 @@ def _alternatives(annotation, unit=None):
     origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
     if origin is typing.Annotated:
         return _alternatives(arguments[0], next((mark for mark in arguments if isinstance(mark, Unit)), unit))
-    if origin in (typing.Union, types.UnionType):
+    if origin is typing.Union:
         return [alternative for argument in arguments for alternative in _alternatives(argument, unit)]
     return [(annotation, unit)]
 

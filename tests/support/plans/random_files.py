@@ -12,7 +12,6 @@ digest, verdicts and metrics:
 import hashlib
 import sys
 import tempfile
-import types
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -322,7 +321,7 @@ def _value(annotation: Any, default: Any, draw: Random, words: tuple[str, ...]) 
     if origin is Annotated:
         units = [mark for mark in annotation.__metadata__ if isinstance(mark, Unit)]
         return _measured(units[0], default, draw, words) if units else _value(parts[0], default, draw, words)
-    if origin in (Union, types.UnionType):
+    if origin is Union:
         choices = [part for part in parts if part is not type(None) and get_origin(part) is not dict]  # see `_system`
         return _value(draw.choice(choices), default, draw, words)
     if origin is Literal:

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Sequence
 from enum import Enum
 from functools import cache
 from itertools import islice
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any, Union, get_args, get_origin
 
 import msgspec
@@ -186,7 +186,7 @@ def _text(value: str) -> str:
 
 @cache
 def _without_none(hint: Any) -> Any:
-    kinds = [kind for kind in get_args(hint) if kind is not NoneType] if get_origin(hint) in (Union, UnionType) else ()
+    kinds = [kind for kind in get_args(hint) if kind is not NoneType] if get_origin(hint) is Union else ()
     return kinds[0] if len(kinds) == 1 else hint
 
 

@@ -1,6 +1,6 @@
 """Notes which branches of a user's code run, at a cost of one call for each.
 
-A tracing function would make all code several times slower before Python 3.12. So each function of the user's modules
+A tracing function would make all code slower, not only the user's. So each function of the user's modules
 is compiled again with a probe at the start of every block, and has that code for the length of a `with` block.
 """
 
