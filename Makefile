@@ -1,6 +1,6 @@
 # `make demo` and `make test` are each enough on a fresh clone: both install what they need.
 BIN = .venv/bin
-PYTHON_VERSION := $(shell cat .python-version)
+PYTHON_VERSION := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)$$/\1/p' setup.cfg)
 # Prints the interpreter behind a command or a venv, if it has that version.
 PRINT_BASE = import os, sys; "%d.%d" % sys.version_info[:2] == "$(PYTHON_VERSION)" or sys.exit(1); print(os.path.realpath(sys._base_executable))
 IS_COMPLETE = import ensurepip, sysconfig; open(sysconfig.get_path("include") + "/Python.h")

@@ -1,4 +1,4 @@
-# A Ray cluster over three regions, for the launcher of Ray 2.61 or later, which needs boto3 (pip install boto3).
+# A Ray cluster over three regions, for Ray's launcher, which needs boto3 (pip install boto3).
 # Run these commands in the checkout, because `file_mounts` copies the current folder:
 #   ray up ray_config.yaml            starts the head, and returns; the workers join minutes later
 #   ray exec ray_config.yaml 'ray status'      lists the workers that have joined: wait for them
@@ -21,16 +21,15 @@ provider:
   cache_stopped_nodes: false # nothing is left behind that costs
 
 # `ray up` copies your ~/.ray/auth_token to every machine, and generates one if you have none. The image's Ray needs it.
-# A launcher before Ray 2.61 would copy none, and refuses this key before it starts any machine.
 auth_mode: token
 
 auth:
   ssh_user: ubuntu
 
-# Everything runs in this image: the machines' own Python is older than the 3.11 that splitbrain needs. Its Ray is the
+# Everything runs in this image: the machines' own Python is older than the 3.14 that splitbrain needs. Its Ray is the
 # one of constraints.txt.
 docker:
-  image: rayproject/ray:2.61.0-py311-cpu
+  image: rayproject/ray:2.61.0-py314-cpu
   container_name: splitbrain
   # Real servers also need this line, which weakens the container's isolation:
   # run_options: ["--security-opt seccomp=unconfined", "--security-opt apparmor=unconfined"]
@@ -81,9 +80,10 @@ initialization_commands:
   - sudo usermod -aG docker $USER
 
 # The image has no C compiler, and pip succeeds without one. So `doctor` fails the setup if something is not compiled.
+# The GCC of the image's Ubuntu is too old for C23, so the compiler comes from conda-forge.
 setup_commands:
-  - sudo apt-get update && sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev
-  - cd ~/splitbrain-checkout && python -m pip install --quiet --editable . --constraint constraints.txt
+  - test -d ~/gcc || conda create --yes --quiet --prefix ~/gcc --channel conda-forge gcc=16 sysroot_linux-64=2.34
+  - cd ~/splitbrain-checkout && PATH=$PATH:~/gcc/bin python -m pip install --quiet --editable . -c constraints.txt
   - splitbrain doctor compiled virtual-time
 
 head_start_ray_commands:

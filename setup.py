@@ -4,6 +4,7 @@ What is compiled is optional: where there is no C compiler, splitbrain is instal
 """
 
 import os
+import re
 import subprocess
 import sys
 import sysconfig
@@ -111,7 +112,7 @@ def stepper() -> list[Extension]:
 
 def refuse_other_pythons() -> None:
     """Exit under any other Python. pip would give no reason, and uv ignores the upper bound of `python_requires`."""
-    needed = Path(".python-version").read_text().strip()
+    needed = re.findall(r"Python :: (3\.\d+)", Path("setup.cfg").read_text())[0]
     if (version := sysconfig.get_python_version()) != needed:
         sys.exit(
             f"splitbrain needs Python {needed}, the latest for which Ray has a build, and this is {version}. "

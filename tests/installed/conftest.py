@@ -1,9 +1,10 @@
-"""Pythons, wheels and venvs, each made once for all tests."""
+"""Pythons, a wheel and a venv, each made once for all tests."""
 
+import sys
 from functools import cache
 
 import pytest
-from support.installations import PYTHONS, REQUIRED, REQUIRED_TO_BUILD, conda_python, lowest, venv, wheel
+from support.installations import conda_python, venv, wheel
 from support.requirements import find_python
 
 
@@ -14,30 +15,17 @@ def python_for(tmp_path_factory):
 
 
 @pytest.fixture(scope="session")
-def wheel_for(python_for, tmp_path_factory):
-    """One wheel for each Python. That of the oldest is built with the lowest build requirements."""
-
-    @cache
-    def built(version):
-        tools = lowest(REQUIRED_TO_BUILD) if version == PYTHONS[0] else REQUIRED_TO_BUILD
-        return wheel(python_for(version), tmp_path_factory.mktemp("wheel"), tools)
-
-    return built
+def built_wheel(tmp_path_factory):
+    return wheel(sys.executable, tmp_path_factory.mktemp("wheel"))
 
 
 @pytest.fixture(scope="session")
-def venv_for(python_for, wheel_for, tmp_path_factory):
-    """The `bin` of a venv with the "lowest" or the "newest" dependencies."""
-
-    @cache
-    def installed(dependencies, version):
-        pins = lowest(REQUIRED) if dependencies == "lowest" else []
-        return venv(python_for(version), tmp_path_factory.mktemp(dependencies), wheel_for(version), *pins)
-
-    return installed
+def programs(built_wheel, tmp_path_factory):
+    """The `bin` of a venv with the wheel and the newest dependencies."""
+    return venv(sys.executable, tmp_path_factory.mktemp("newest"), built_wheel)
 
 
 @pytest.fixture(scope="session")
-def uv(python_for, tmp_path_factory):
+def uv(tmp_path_factory):
     """The program uv."""
-    return venv(python_for(PYTHONS[0]), tmp_path_factory.mktemp("uv"), "uv") / "uv"
+    return venv(sys.executable, tmp_path_factory.mktemp("uv"), "uv") / "uv"

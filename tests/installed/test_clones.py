@@ -40,7 +40,6 @@ def test_files_keep_their_bytes(clone):
 
 
 def test_the_build_refuses_it_with_a_remedy_that_restores_the_links(clone):
-    pytest.importorskip("setuptools")  # a venv lacks it from Python 3.12 on
     ended = subprocess.run([sys.executable, "setup.py", "--version"], cwd=clone, capture_output=True, text=True)
     assert ended.returncode == 1
     subprocess.run(re.search("git config .*", ended.stderr)[0], shell=True, cwd=clone, check=True)

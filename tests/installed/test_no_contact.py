@@ -1,4 +1,4 @@
-"""Ray sends nothing to a host that the user did not name, in its oldest, pinned and newest version.
+"""Ray sends nothing to a host that the user did not name, in its pinned and its newest version.
 
 Each test runs on a machine of namespaces whose gateway does not exist, so nothing gets out if it fails.
 """
@@ -8,14 +8,13 @@ import sys
 from pathlib import Path
 
 import pytest
-from support.installations import REQUIRED, ROOT, Installation, lowest, output_of, pip
+from support.installations import ROOT, Installation, output_of, pip
 from support.requirements import require
 
 pytestmark = pytest.mark.ray
 
 PROGRAMS = Path(sys.executable).parent
-OTHER_RAYS = {"oldest": next(pin for pin in lowest(REQUIRED) if pin.startswith("ray=")), "newest": "ray[default]"}
-OLDEST, NEWEST = (pytest.param(name, marks=pytest.mark.long) for name in OTHER_RAYS)
+NEWEST = pytest.param("newest", marks=pytest.mark.long)
 TINY = """
 name: tiny
 cluster: {nodes: 1}
@@ -38,10 +37,8 @@ def ray_path(request, tmp_path_factory):
     require("hosts")
     if request.param == "pinned":
         return ""
-    if request.param == "oldest" and sys.version_info >= (3, 12):
-        pytest.skip("the oldest Ray has no wheel for this Python")
     folder = tmp_path_factory.mktemp("ray")
-    pip(PROGRAMS, "install", "--no-compile", "--target", folder, OTHER_RAYS[request.param])
+    pip(PROGRAMS, "install", "--no-compile", "--target", folder, "ray[default]")
     return str(folder)
 
 
@@ -72,7 +69,7 @@ def test_an_attempt_is_noticed(machine, target):
     assert has_sent(machine)
 
 
-@pytest.mark.parametrize("ray_path", [OLDEST, "pinned", NEWEST], indirect=True)
+@pytest.mark.parametrize("ray_path", ["pinned", NEWEST], indirect=True)
 @pytest.mark.smoke
 def test_a_private_ray_sends_nothing(machine, ray_path):
     machine.run("python", "-c", WITH_AN_NPU, "run", "tiny.yaml", "--fabric", "ray", PYTHONPATH=ray_path)

@@ -1,4 +1,4 @@
-"""Which Python make chooses, and what an unsupported Python, pytest or platform gets."""
+"""Which Python make chooses, and what an unsupported Python or platform gets."""
 
 import os
 import re
@@ -7,12 +7,17 @@ import subprocess
 import sys
 
 import pytest
+from packaging.requirements import Requirement
 from packaging.specifiers import SpecifierSet
-from support.installations import PYTHONS, ROOT, SETUP, copy_of_checkout, venv
+from packaging.utils import canonicalize_name
+from support.installations import PYTHON, REQUIRED_TO_BUILD, ROOT, SETUP, copy_of_checkout, venv
 from support.requirements import require
 
-SUPPORTED = f"Python {PYTHONS[0]} to {PYTHONS[-1]}"
-TOO_OLD, TOO_NEW = f"3.{int(PYTHONS[0][2:]) - 1}", f"3.{int(PYTHONS[-1][2:]) + 1}"
+from splitbrain.experiments.cli.new_tests import WORKFLOW
+
+REASON = f"needs Python {PYTHON}, the latest for which Ray has a build"
+REMEDY = f"uv python install {PYTHON}"
+TOO_OLD, TOO_NEW = f"3.{int(PYTHON[2:]) - 1}", f"3.{int(PYTHON[2:]) + 1}"
 ONLY_FOR_REAL_SERVERS = {
     *(f"cluster/processes/{name}.py" for name in ("channel", "device", "postgres_supervisor")),
     *(f"cluster/processes/{name}.py" for name in ("outside_writes", "sync_tracker", "disk/blocks", "disk/identity")),
@@ -43,29 +48,41 @@ def imitation(version, path):
     return path
 
 
-def test_the_metadata_and_the_manual_name_the_same_versions():
+def test_the_metadata_and_the_manual_name_the_same_version():
     allowed = SpecifierSet(SETUP["options"]["python_requires"])
-    assert list(allowed.filter([TOO_OLD, *PYTHONS, TOO_NEW])) == PYTHONS
-    assert all(SUPPORTED in (ROOT / page).read_text() for page in ("README.md", "docs/start/install.md"))
+    assert list(allowed.filter([TOO_OLD, PYTHON, TOO_NEW])) == [PYTHON]
+    assert (ROOT / ".python-version").read_text().strip() == SETUP["mypy"]["python_version"] == PYTHON
+    assert all(f"Python {PYTHON}" in (ROOT / page).read_text() for page in ("README.md", "docs/start/install.md"))
+    assert f'python-version: "{PYTHON}"' in WORKFLOW
+
+
+def test_each_lower_bound_is_the_tested_version():
+    pins = [line.split("==") for line in (ROOT / "constraints.txt").read_text().splitlines() if "==" in line]
+    tested = {canonicalize_name(name): version for name, version in pins}
+    listed = SETUP["options"]["install_requires"] + "".join(SETUP["options.extras_require"].values())
+    for requirement in map(Requirement, [*listed.strip().splitlines(), *REQUIRED_TO_BUILD]):
+        bounds = [part.version for part in requirement.specifier if part.operator == ">="]
+        assert bounds == [tested[canonicalize_name(requirement.name)]], requirement
 
 
 @pytest.mark.parametrize("version", [TOO_OLD, TOO_NEW])
 @pytest.mark.parametrize("variable", ["PYTHON", "CANDIDATES"])
 def test_make_refuses_in_one_line(version, variable, make, tmp_path):
     (line,) = make("install", f"{variable}={imitation(version, tmp_path / 'python')}").splitlines()
-    assert SUPPORTED in line
+    assert REASON in line
+    assert REMEDY in line
     assert not (tmp_path / ".venv").exists()
 
 
 def test_make_passes_over_an_unsupported_python(make, tmp_path):
-    wrong, right = imitation(TOO_NEW, tmp_path / "wrong"), imitation(PYTHONS[-1], tmp_path / "right")
+    wrong, right = imitation(TOO_NEW, tmp_path / "wrong"), imitation(PYTHON, tmp_path / "right")
     assert f'"{right}" -m venv --clear' in make("--dry-run", "install", f"CANDIDATES=missing {wrong} {right}")
 
 
 def test_the_venv_is_made_again_only_for_another_python(make, tmp_path):
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / ".venv"], check=True)
     make("--touch", "setup")
-    other = imitation(PYTHONS[-1], tmp_path / "other python")
+    other = imitation(PYTHON, tmp_path / "other python")
     for same in ("CANDIDATES=missing", f"PYTHON={sys.executable}", "PYTHON=.venv/bin/python"):
         assert "Nothing to be done" in make("--dry-run", "setup", same)
     assert re.search("venv --clear.*--editable.*--requirement", make("--dry-run", "setup", f"PYTHON={other}"), re.S)
@@ -75,18 +92,10 @@ def test_the_venv_is_made_again_only_for_another_python(make, tmp_path):
 @pytest.mark.parametrize("version", [TOO_OLD, TOO_NEW])
 def test_pip_and_uv_name_the_supported_versions(version, python_for, uv, tmp_path):
     python, source = venv(python_for(version), tmp_path / "venv", "pip") / "python", copy_of_checkout(tmp_path)
-    assert SUPPORTED in output(python, "-m", "pip", "install", source)
-    assert SUPPORTED in output(uv, "pip", "install", "--python", python, source)
-
-
-@pytest.mark.long
-def test_under_pytest_6_only_tests_with_the_fixture_fail(python_for, tmp_path):
-    python = venv(python_for(PYTHONS[0]), tmp_path / "venv", "pytest==6.2.5") / "python"
-    shutil.copy(ROOT / "pytest_splitbrain.py", tmp_path)
-    (tmp_path / "test_two.py").write_text("def test_unrelated(): pass\ndef test_related(splitbrain): pass\n")
-    said = output(python, "-m", "pytest", "-p", "pytest_splitbrain", "test_two.py", cwd=tmp_path, env={})
-    assert "1 passed, 1 error" in said
-    assert "needs pytest 7 or later, and this is 6.2.5" in said
+    for command in ([python, "-m", "pip", "install"], [uv, "pip", "install", "--python", python]):
+        said = " ".join(output(*command, source).split())
+        assert REASON in said
+        assert REMEDY in said
 
 
 @pytest.mark.long

@@ -1,4 +1,4 @@
-"""The main commands work with the lowest versions that setup.cfg allows, and with the newest: `make test-versions`."""
+"""The main commands work with the newest versions of the dependencies, which pip chooses for users."""
 
 import json
 import re
@@ -6,17 +6,15 @@ import time
 from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
-from packaging.version import Version
 from support.command import splitbrain
 from support.fabrics.machines import RAY
-from support.installations import PYTHONS, ROOT, Installation, output_of
+from support.installations import ROOT, Installation, output_of
 from support.requirements import require
 
 from splitbrain.experiments.measure.recording.long_history import HELD
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
 
-TOKEN_BY_DEFAULT = Version("2.59")  # as docs/guides/ray-cluster.md says
 CRASH = """
 name: crash
 cluster: {nodes: 3}
@@ -47,12 +45,6 @@ with ray_cluster(None):
         print("refused" if subprocess.run(join, env=variables, capture_output=True).returncode else "joined")
 """
 """Starts a private Ray twice, and joins the second with its token and with another."""
-
-
-@pytest.fixture(scope="module", params=[f"lowest-{PYTHONS[0]}", *(f"newest-{python}" for python in PYTHONS)])
-def programs(request, venv_for):
-    """The `bin` of a venv. The lowest versions have no wheels for later Pythons."""
-    return venv_for(*request.param.split("-"))
 
 
 @pytest.fixture
@@ -168,10 +160,8 @@ def test_a_private_ray_listens_on_loopback_only_and_needs_no_home(isolated):
     read_in_every_way(isolated)
 
 
-def test_a_private_ray_requires_its_token_where_ray_does_so_by_default(isolated):
-    version = Version(isolated.run("python", "-c", "import ray; print(ray.__version__)"))
-    outcomes = isolated.run("python", "-c", TWO_STARTS).split()
-    assert outcomes == ["joined", "refused" if version >= TOKEN_BY_DEFAULT else "joined"]
+def test_a_private_ray_requires_its_token(isolated):
+    assert isolated.run("python", "-c", TWO_STARTS).split() == ["joined", "refused"]
 
 
 def test_a_cluster_is_joined_by_its_address(isolated):

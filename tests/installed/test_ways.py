@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from support import as_nobody
-from support.installations import PYTHONS, Installation, conda_python, copy_of_checkout, pip, venv
+from support.installations import PYTHON, Installation, conda_python, copy_of_checkout, pip, venv
 from support.requirements import skip_without
 from support.seccomp import refusing
 
@@ -19,7 +19,6 @@ pytestmark = [
     skip_without("hosts", "real-servers", "fixed-addresses", "cc"),
 ]
 
-OLDEST, NEWEST = PYTHONS[0], PYTHONS[-1]
 FEATURES = ("compiled", "ray", "virtual-time", "fixed-addresses", "real-servers")
 RAFT = """
 name: raft
@@ -57,22 +56,21 @@ def problems_of(user, *before):
     return problems
 
 
-@pytest.mark.parametrize("version", PYTHONS)
-def test_pip(version, venv_for, tmp_path):
-    assert problems_of(Installation(venv_for("newest", version), tmp_path)) == {}
+def test_pip(programs, tmp_path):
+    assert problems_of(Installation(programs, tmp_path)) == {}
 
 
-def test_conda_forge(wheel_for, tmp_path):
-    programs = Path(conda_python(NEWEST, tmp_path)).parent
-    pip(programs, "install", "--no-compile", wheel_for(NEWEST))
+def test_conda_forge(built_wheel, tmp_path):
+    programs = Path(conda_python(PYTHON, tmp_path)).parent
+    pip(programs, "install", "--no-compile", built_wheel)
     assert problems_of(Installation(programs, tmp_path)) == {}
 
 
 @pytest.mark.parametrize("folder", [".", "subfolder"])
-def test_uv_run(folder, uv, python_for, wheel_for, tmp_path):
+def test_uv_run(folder, uv, built_wheel, tmp_path):
     """The project names splitbrain by a relative path, so a copy of the project could not be installed."""
-    project, wheel = tmp_path / "project", Path(shutil.copy(wheel_for(OLDEST), tmp_path))
-    python = ["--python", python_for(OLDEST)]
+    project, wheel = tmp_path / "project", Path(shutil.copy(built_wheel, tmp_path))
+    python = ["--python", sys.executable]
     subprocess.run([uv, "init", "--quiet", "--bare", *python, project], check=True)
     subprocess.run([uv, "add", "--quiet", *python, f"../{wheel.name}"], cwd=project, check=True)
     (project / folder).mkdir(exist_ok=True)
@@ -80,9 +78,9 @@ def test_uv_run(folder, uv, python_for, wheel_for, tmp_path):
     assert problems_of(user, "env", f"UV_CACHE_DIR={tmp_path}/cache", "uv", "run") == {}
 
 
-def test_uv_tool_install(uv, python_for, wheel_for, tmp_path):
+def test_uv_tool_install(uv, built_wheel, tmp_path):
     folders = {"UV_TOOL_DIR": str(tmp_path / "tools"), "UV_TOOL_BIN_DIR": str(tmp_path / "bin")}
-    install = [uv, "tool", "install", "--quiet", "--python", python_for(OLDEST), wheel_for(OLDEST)]
+    install = [uv, "tool", "install", "--quiet", "--python", sys.executable, built_wheel]
     subprocess.run(install, env=os.environ | folders, check=True)
     assert problems_of(Installation(tmp_path / "bin", tmp_path)) == {}
 
@@ -96,8 +94,7 @@ def test_without_a_compiler(tmp_path, monkeypatch):
     assert all("apt install gcc" in problem for problem in problems.values())
 
 
-def test_without_root(venv_for, tmp_path):
-    programs = venv_for("newest", OLDEST)
+def test_without_root(programs, tmp_path):
     os.chown(tmp_path, as_nobody.NOBODY, as_nobody.NOBODY)
     needed = f"{tmp_path}:{programs.parent}:{(programs / 'python').resolve().parents[1]}"
     as_user = ["unshare", "--mount", sys.executable, "-I", as_nobody.__file__, needed, shutil.which("env")]
@@ -105,7 +102,7 @@ def test_without_root(venv_for, tmp_path):
     assert (tmp_path / "runs").stat().st_uid == as_nobody.NOBODY
 
 
-def test_under_the_seccomp_profile_of_docker(venv_for, tmp_path):
-    problems = problems_of(Installation(venv_for("newest", OLDEST), tmp_path), *refusing("docker"))
+def test_under_the_seccomp_profile_of_docker(programs, tmp_path):
+    problems = problems_of(Installation(programs, tmp_path), *refusing("docker"))
     assert list(problems) == ["fixed-addresses", "real-servers"]
     assert all("--security-opt seccomp=unconfined" in problem for problem in problems.values())

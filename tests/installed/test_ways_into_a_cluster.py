@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import sys
 import zipfile
 from typing import NamedTuple
 
@@ -9,7 +10,7 @@ import pytest
 from support import shell_servers
 from support.fabrics.machines import RAY
 from support.fabrics.network import Host, Network
-from support.installations import PYTHONS, venv
+from support.installations import venv
 from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
@@ -69,9 +70,9 @@ def folders_of_runs(cluster):
 
 
 @pytest.fixture(scope="module")
-def with_extras(python_for, wheel_for, tmp_path_factory):
+def with_extras(built_wheel, tmp_path_factory):
     folder = tmp_path_factory.mktemp("extras")
-    return venv(python_for(PYTHONS[0]), folder, wheel_for(PYTHONS[0]), "ray[default,client]").parent
+    return venv(sys.executable, folder, built_wheel, "ray[default,client]").parent
 
 
 @pytest.fixture(scope="module")

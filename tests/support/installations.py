@@ -1,4 +1,4 @@
-"""splitbrain installed from a wheel into a venv of its own, with the lowest or the newest versions that it allows."""
+"""splitbrain installed from a wheel into a venv of its own, with the newest versions of its dependencies."""
 
 import configparser
 import os
@@ -6,20 +6,18 @@ import re
 import shutil
 import subprocess
 import tomllib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from packaging.requirements import Requirement
 from support.requirements import require
 from support.waiting import PATIENCE_S
 
 ROOT = Path(__file__).parents[2]
 SETUP = configparser.ConfigParser()
 SETUP.read(ROOT / "setup.cfg")
-REQUIRED = SETUP["options"]["install_requires"].strip().splitlines()
 REQUIRED_TO_BUILD = tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"]
-PYTHONS = re.findall(r"Python :: (3\.\d+)", SETUP["metadata"]["classifiers"])
+(PYTHON,) = re.findall(r"Python :: (3\.\d+)", SETUP["metadata"]["classifiers"])
 
 MACHINE = """
 ip link set lo up
@@ -35,17 +33,8 @@ read -r
 """A machine with a read-only home. It has an address that Ray would prefer to loopback, but nothing gets out."""
 
 
-def lowest(requirements: Iterable[str]) -> list[str]:
-    """Pins of the lower bounds: `a >= 1.4, < 3` gives `a==1.4`. Raises ValueError if one has no such bound."""
-    pins = []
-    for requirement in map(Requirement, requirements):
-        (bound,) = (part.version for part in requirement.specifier if part.operator == ">=")
-        pins.append(f"{requirement.name}=={bound}")
-    return pins
-
-
 def conda_python(version: str, folder: Path) -> str:
-    """Make an environment with conda-forge's Python of this version, such as 3.12. Returns that Python."""
+    """Make an environment with conda-forge's Python of this version, such as 3.14. Returns that Python."""
     require("micromamba")
     create = ["micromamba", "create", "--quiet", "--yes", "--no-pyc", "--override-channels", "--channel", "conda-forge"]
     subprocess.run([*create, "--prefix", folder / "conda", f"python={version}", "pip"], check=True)
@@ -74,9 +63,9 @@ def copy_of_checkout(folder: Path) -> Path:
     return source
 
 
-def wheel(python: str, folder: Path, tools: Iterable[str]) -> Path:
-    """Build a wheel with these build requirements. It is not optimised, which would take minutes."""
-    programs, source = venv(python, folder / "tools", *tools), copy_of_checkout(folder)
+def wheel(python: str, folder: Path) -> Path:
+    """Build a wheel. It is not optimised, which would take minutes."""
+    programs, source = venv(python, folder / "tools", *REQUIRED_TO_BUILD), copy_of_checkout(folder)
     pip(programs, "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", folder, source, CFLAGS="-O0 -DNDEBUG")
     (built,) = folder.glob("*.whl")
     return built

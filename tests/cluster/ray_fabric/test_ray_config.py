@@ -48,7 +48,7 @@ def test_its_image_has_the_python_and_the_ray_that_splitbrain_needs(config: dict
     """The launcher's own has a Python of 2018."""
     constraints = (CONFIG.parent / "constraints.txt").read_text().split()
     (ray,) = (line.removeprefix("ray==") for line in constraints if line.startswith("ray=="))
-    assert config["docker"]["image"] == f"rayproject/ray:{ray}-py311-cpu"
+    assert config["docker"]["image"] == f"rayproject/ray:{ray}-py314-cpu"
 
 
 def test_head_and_workers_all_use_the_token_that_the_launcher_brings(config: dict) -> None:
