@@ -1,4 +1,4 @@
-# Needs Go 1.22 or later. Copy this file with the server's source, and build that:
+# Needs Go 1.27 or later. Copy this file with the server's source, and build that:
 #   splitbrain new mine --from real-hashicorp-raft && go build -C raft_store
 # The bug is https://github.com/hashicorp/raft/issues/612, in version 1.7.2.
 name: real-hashicorp-raft

@@ -24,7 +24,7 @@ def test_a_copy_meets_the_expectations_of_the_bug_and_of_the_fix(tmp_path, name)
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-@needs("virtual-servers", "go1.22")
+@needs("virtual-servers", "go1.27")
 def test_the_go_store_shows_its_bug_and_the_fix(tmp_path):
     assert splitbrain("new", tmp_path / "mine", "--from", "real-hashicorp-raft").code == 0
     subprocess.run(["go", "build", "-C", "raft_store"], cwd=tmp_path, check=True)

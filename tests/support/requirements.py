@@ -56,7 +56,7 @@ def _has_go(release):
 
 
 CHECKS = {
-    "go1.22": (lambda: _has_go("go1.22"), "put Go 1.22 or later on the PATH"),
+    "go1.27": (lambda: _has_go("go1.27"), "put Go 1.27 or later on the PATH"),
     "cassandra": ((cassandra_server.home() / "lib").exists, f"set CASSANDRA_HOME, or run `{cassandra_server.FETCH}`"),
     "pidfd_getfd": (_has_pidfd_getfd, "in Docker, add `--security-opt seccomp=unconfined`"),
     "linux": (lambda: sys.platform == "linux", "it uses /proc or devices of Linux"),
