@@ -398,7 +398,9 @@ def _fixed_parts(value: Any) -> Iterable[Any]:
 
 
 def _special_methods(kind: type) -> Iterator[Any]:
-    return (value for key, value in vars(kind).items() if key.startswith("__") and callable(value))
+    """Without the function that Python makes of its annotations, whose closure holds the class's whole namespace."""
+    special = (key for key in vars(kind) if key.startswith("__") and not key.startswith("__annotate"))
+    return filter(callable, map(vars(kind).get, special))
 
 
 def _slots(kind: type) -> list[str]:

@@ -2,6 +2,7 @@
 
 import sys
 
+from splitbrain.cluster.user_class import load_class
 from splitbrain.cluster.user_places import MOST_ITEMS, Places
 from splitbrain.cluster.user_state import RunState
 
@@ -25,3 +26,14 @@ def test_data_that_an_import_registers_stays_for_later_runs(tmp_path, monkeypatc
 def test_a_large_table_is_reported_instead_of_compared():
     found = Places([{key: [key] for key in range(MOST_ITEMS + 1)}])
     assert (found.places, len(found.unreadable)) == ([], 1)
+
+
+def test_the_annotations_of_a_class_are_no_state(tmp_path):
+    """Python keeps them as a function, whose closure holds the class's namespace."""
+    (tmp_path / "annotated.py").write_text(
+        "from splitbrain.nodes import Actor\nclass Annotated(Actor):\n    store: dict = {}\n    count: int = 0\n"
+    )
+    kind = load_class(f"{tmp_path}/annotated.py:Annotated")
+    holders = [place.holder for place in Places((kind,)).places if type(place.holder) is dict]
+    assert kind.store in holders
+    assert [holder for holder in holders if "store" in holder] == []
