@@ -11,7 +11,7 @@ from collections import abc, deque
 from collections.abc import Iterator, Mapping
 from copy import deepcopy
 from functools import cache
-from typing import Any, TypeVar, get_args, get_origin, get_type_hints
+from typing import Any, TypeAliasType, TypeVar, get_args, get_origin, get_type_hints
 
 import msgspec
 
@@ -72,7 +72,7 @@ def is_vague(annotation: Any, above: tuple[type, ...] = ()) -> bool:
     if parts := get_args(annotation):
         return any(is_vague(part, above) for part in parts)
     kind = get_origin(annotation) or annotation
-    if isinstance(kind, TypeVar) or any(kind is vague for vague in VAGUE):
+    if isinstance(kind, TypeVar | TypeAliasType) or any(kind is vague for vague in VAGUE):
         return True
     if not inspect.isclass(kind) or kind in above:
         return False

@@ -11,7 +11,7 @@ import pytest
 from splitbrain.actors.message import Event, Message, Value
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.actors.unchanging import changing
+from splitbrain.actors.unchanging import changing, vague_fields
 
 
 class Colour(Enum):
@@ -88,3 +88,13 @@ def test_no_system_passes_on_what_can_change(name: str) -> None:
     system = SYSTEMS[name]
     found = [told for kind in (*system.handlers, *system.events, system.settings_type) for told in changing(kind)]
     assert found == []
+
+
+def test_the_values_of_a_type_statement_are_checked_when_they_are_sent():
+    type Bag = list[int]
+
+    class Carrying(Message, frozen=True):
+        count: int
+        bag: Bag
+
+    assert vague_fields(Carrying) == ("bag",)
