@@ -19,8 +19,7 @@ if TYPE_CHECKING:
 
 VERSION_TIMEOUT_S = 10
 NOT_COMPILED = (
-    "none, so that simulations take twice as long; install a C compiler and Python's headers, "
-    "as with `apt install gcc python3-dev`, and reinstall"
+    "none, so that simulations take twice as long; install a compiler such as GCC and Python's headers, and reinstall"
 )
 
 

@@ -91,7 +91,7 @@ def test_without_a_compiler(tmp_path, monkeypatch):
         programs = venv(sys.executable, tmp_path / "venv", copy_of_checkout(tmp_path))
     problems = problems_of(Installation(programs, tmp_path))
     assert list(problems) == ["compiled", "virtual-time", "fixed-addresses"]
-    assert all("apt install gcc" in problem for problem in problems.values())
+    assert all("GCC" in problem for problem in problems.values())
 
 
 def test_without_root(programs, tmp_path):
