@@ -24,6 +24,7 @@ RELEASES = (
     "ef2f991",
     "49eeb5e",
     "ec6ae12",
+    "22c26c8",
 )
 """Oldest first."""
 MADE_IN = "/tmp/release"  # the path that a release's folder had when its runs were made

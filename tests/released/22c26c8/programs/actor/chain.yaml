@@ -1,0 +1,28 @@
+# Run it:          splitbrain run chain.yaml
+# Look for bugs:   splitbrain hunt chain.yaml
+# Try all orders:  splitbrain explore chain.yaml
+name: chain
+defaults: 9 # later versions keep these defaults for this file
+description: Three servers keep every acknowledged write through a partition and a crash.
+
+cluster: {nodes: 3}
+
+system: {use: "chain.py:Replica"} # any subclass of Actor
+
+workload:
+  register: # single keys that are read and written
+    rate: 100/s
+    keys: 8
+    timeout: 500ms
+
+duration: 4s
+
+max_affected: all # otherwise a step is skipped if, with earlier faults, a majority would be down
+chaos: # the faults, and when they happen
+  - {at: 1s, partition: {isolate: n1}, for: 500ms}
+  - {at: 2s, crash: {nodes: all}, for: 200ms}
+
+check: [linearizable] # each read returns the latest write
+
+expect:
+  - availability >= 50%
