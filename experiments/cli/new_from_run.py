@@ -139,7 +139,7 @@ def _trees(run: StoredRun, plan: Plan, path: Path) -> Iterator[Tree]:
     """The trees that may give a plan: first with the file of round trips that it names, then with its content."""
     kept = partial(file_ending_in, paths=needs_trust(run.path / PLAN))  # finds a file that only the run has kept
     folders = (*folders_named(plan, run.path / PLAN), Path.cwd(), path.parent, run.path.parent.parent, CATALOG)
-    own = {"name": path.stem, defaults.KEY: plan.defaults}
+    own = {"name": path.stem, defaults.KEY: plan.revision}
     for folder in dict.fromkeys(folder.resolve() for folder in folders):
         with suppress(InvalidFile):
             written = read_extended(run.path / EXPERIMENT, folder=folder)

@@ -44,7 +44,7 @@ def continued(new: Begun, changes: Changes, store: Path, *, inputs: Snapshot | N
     if not stored.stands:
         return new._replace(notes=notes)
     if plans is not new.request.plans:
-        notes += (f"the group keeps defaults {plans[0].defaults}, with which it began",)
+        notes += (f"the group keeps defaults {plans[0].revision}, with which it began",)
     finished = {
         index: Finished(
             path=run.path, plan=with_clock(plans[index], "virtual"), summary=run.summary, recording=None, is_reused=True
@@ -69,8 +69,8 @@ def _of_latest_group(plans: Sequence[Plan], store: Path) -> list[Entry]:
 
 def _plans_as_begun(request: RunRequest, changes: Changes, run: StoredRun) -> list[Plan]:
     """The plans with the defaults of a run from before an upgrade, unless the user chose some, then or now."""
-    first, number = request.plans[0], run.plan.defaults
-    if request.file is None or number == first.defaults or not _build_of(run).is_other_release:
+    first, number = request.plans[0], run.plan.revision
+    if request.file is None or number == first.revision or not _build_of(run).is_other_release:
         return request.plans
     if defaults.KEY in (*first.params, *read_extended(request.file).keys, *read_tree(run.path / EXPERIMENT).keys):
         return request.plans

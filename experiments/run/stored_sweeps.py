@@ -95,6 +95,6 @@ def similar_sweeps(plans: Sequence[Plan], store: Path) -> Iterator[tuple[str, in
             folders.setdefault(name, []).append(store / entry.folder)
     for name, of_sweep in folders.items():
         try:
-            yield name, open_run(of_sweep[0]).plan.defaults, of_sweep
+            yield name, open_run(of_sweep[0]).plan.revision, of_sweep
         except StoreError:
             continue

@@ -74,9 +74,9 @@ def test_a_sweep_runs_only_what_is_missing(store, file):
     as_if_never_run(removed.path)
     said = splitbrain(*SWEEP, file, store=store)
     assert (said.code, said.document["sweep"]) == (0, kept.origin.group)
-    assert [run.plan.defaults for run in runs_of(file, store)] == [kept.plan.defaults] * 2
+    assert [run.plan.revision for run in runs_of(file, store)] == [kept.plan.revision] * 2
     assert "its inputs can't be checked" in said.err
-    assert ("keeps defaults" in said.err) == (file == UNPINNED and kept.plan.defaults < CURRENT)
+    assert ("keeps defaults" in said.err) == (file == UNPINNED and kept.plan.revision < CURRENT)
 
 
 @each_file
@@ -84,7 +84,7 @@ def test_a_finished_sweep_runs_again_as_in_an_empty_store(store, file):
     old = runs_of(file, store)
     said = splitbrain(*SWEEP, file, store=store)
     assert (said.code, "reused" in said.err) == (0, False)
-    assert [run.plan.defaults for run in find_runs(store, "@last-group")] == [2 if file == PINNED else CURRENT] * 2
+    assert [run.plan.revision for run in find_runs(store, "@last-group")] == [2 if file == PINNED else CURRENT] * 2
     assert [run.path for run in find_runs(store, old[0].origin.group)] == [run.path for run in old]
 
 

@@ -5,7 +5,7 @@ A plan holds all that a fabric and the checkers need; running it again repeats t
 """
 
 from collections.abc import Mapping
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, TypeAlias
 
 import msgspec
 
@@ -17,12 +17,12 @@ from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.cluster.topology import ALONE
-from splitbrain.experiments.define.defaults import CURRENT, FIRST, too_new
+from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, too_new
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.text.decoding import decode_json
 
 FORMAT = 1
-ClusterPlan, StepPlan, SteadyPlan = ClusterSettings, Step, Steady  # their names in earlier releases
+Revision: TypeAlias = Annotated[int, msgspec.Meta(ge=FIRST_REVISION)]
 
 
 class PartPlan(msgspec.Struct, frozen=True, kw_only=True):
@@ -99,7 +99,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that defines one run."""
 
     format: int = FORMAT
-    defaults: Annotated[int, msgspec.Meta(ge=FIRST)] = FIRST  # their number decides the settings that are added later
+    revision: Revision = msgspec.field(default=FIRST_REVISION, name="defaults")  # of the emulator that made the plan
     experiment: str
     description: str = ""
     variant: str | None = None
@@ -162,7 +162,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class _Defaults(msgspec.Struct):
-    defaults: int = FIRST
+    defaults: int = FIRST_REVISION
 
 
 def encode(plan: Plan) -> bytes:
@@ -171,7 +171,7 @@ def encode(plan: Plan) -> bytes:
 
 
 def decode(data: bytes) -> Plan:
-    """Read a plan back. Raises msgspec.ValidationError if it isn't one, or has a newer format or newer defaults."""
+    """Read a plan back. Raises msgspec.ValidationError if it isn't one, or has a newer format or revision."""
     if message := too_new(decode_json(data, _Defaults).defaults):
         raise msgspec.ValidationError(message)
     plan = decode_json(data, Plan)
@@ -187,7 +187,7 @@ def with_own_defaults(plan: Plan, data: bytes) -> Plan:
 
     This may load the user's classes, unless the plan has stand-ins for them.
     """
-    if plan.defaults == CURRENT:
+    if plan.revision == REVISION:
         return plan
     from splitbrain.experiments.define.plan.earlier_defaults import (
         completed,  # imported late: it needs systems and faults

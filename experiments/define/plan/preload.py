@@ -44,7 +44,7 @@ def preload_of_pool(plan: Plan, workloads: Sequence[Workload], index: int, *, re
         read_share=1.0 if all(map(_only_reads, sharing.values())) else READ_SHARE,
         writers=math.ceil(WRITERS / len(regions)),
         within_ns=plan.warm_up_ns,
-        skips_unwritten=is_on(SKIPS_UNWRITTEN, plan.defaults),
+        skips_unwritten=is_on(SKIPS_UNWRITTEN, plan.revision),
     )
 
 

@@ -68,7 +68,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     workloads = [_with_http_routing(workload, point) for workload in workloads_of(file)]
     lines = [text for text in file.expect if point.scenario or _is_of_own_schedule(text)]
     plan = Plan(
-        defaults=file.defaults,
+        revision=file.defaults,
         experiment=file.name,
         description=file.description,
         variant=point.variant,

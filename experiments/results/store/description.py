@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
-from splitbrain.experiments.define.defaults import FIRST, too_new
+from splitbrain.experiments.define.revision import FIRST_REVISION, too_new
 from splitbrain.experiments.results.store import checksums
 from splitbrain.experiments.results.store.checksums import CHECKSUMS, MISSING
 from splitbrain.experiments.results.store.errors import DamagedRun, StoreError
@@ -56,7 +56,7 @@ class _Summary(_Repeated, kw_only=True):
 
 class _Format(msgspec.Struct):
     format: int = FORMAT
-    defaults: int = FIRST
+    defaults: int = FIRST_REVISION
 
 
 def is_run_folder(folder: Path | str) -> bool:

@@ -1,0 +1,13 @@
+"""The revision of the emulator's behaviour. Plans and findings record it, since another revision may give other runs."""
+
+REVISION = 9
+"""Raise it once in a release that changes runs, as a corrected default or model does."""
+
+FIRST_REVISION = 1  # of plans and findings that record none
+
+
+def too_new(revision: object) -> str | None:
+    """The error for what a later splitbrain has written, whose other keys may be unknown too; else None."""
+    if isinstance(revision, int) and revision > REVISION:
+        return f"it was made with revision {revision} of the emulator, and this is {REVISION}; upgrade splitbrain"
+    return None
