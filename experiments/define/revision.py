@@ -1,4 +1,4 @@
-"""The revision of the emulator's behaviour. Plans and findings record it, since another revision may give other runs."""
+"""The revision of the emulator. Plans and findings record it, since another revision may give other runs."""
 
 REVISION = 9
 """Raise it once in a release that changes runs, as a corrected default or model does."""
