@@ -3,6 +3,7 @@
 import inspect
 from annotationlib import Format, get_annotations
 from collections.abc import Callable
+from functools import lru_cache
 from typing import Any
 
 
@@ -11,6 +12,7 @@ def declares(kind: type, field: str) -> bool:
     return field in get_annotations(kind, format=Format.FORWARDREF)
 
 
+@lru_cache(maxsize=2048)  # each step of a schedule has some 80 keys
 def declaring_class(kind: type, field: str) -> type:
     """The first of a class and its bases that declares a field; the class itself if none does."""
     return next((base for base in kind.__mro__ if declares(base, field)), kind)

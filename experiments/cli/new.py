@@ -11,7 +11,6 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.cli import new_actor, new_program, new_server, new_tests
-from splitbrain.experiments.define.defaults import CURRENT
 from splitbrain.experiments.define.examples import SUFFIXES
 from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
 from splitbrain.experiments.define.spec.document import scalar
@@ -201,16 +200,6 @@ def _filled(path: Path, *, services: bool, server: bool, actor: bool = False) ->
     return {file: template.format(**values) for file, template in templates.items()}
 
 
-def _with_defaults(texts: dict[Path, str], folder: Path) -> dict[Path, str]:
-    """The files, with today's `defaults` below the name of each experiment: a YAML file directly in the folder."""
-    line = f"defaults: {CURRENT} # later versions keep these defaults for this file"
-    return texts | {
-        file: re.sub(r"^name: .*$", rf"\g<0>\n{line}", text, count=1, flags=re.MULTILINE)
-        for file, text in texts.items()
-        if file.parent == folder and file.suffix in (".yaml", ".yml")
-    }
-
-
 def _write(texts: dict[Path, str], *, force: bool) -> None:
     """Write all files or none; scripts become executable. Raises BadRequest."""
     for file in texts:
@@ -234,7 +223,7 @@ def _project(folder: Path, *, force: bool) -> Answer:
     for file in texts:
         with writing(file):
             file.parent.mkdir(parents=True, exist_ok=True)
-    _write(_with_defaults(texts, folder), force=force)
+    _write(texts, force=force)
 
     def view(out: Console) -> None:
         out.print(f"{folder} now has {', '.join(new_tests.FILES)}", soft_wrap=True)
@@ -315,6 +304,6 @@ def new(
             keys, build = ["file", "code"], shlex.join(["go", "build", "-C", str(module)])
     else:
         texts = _filled(path, services=services, server=server, actor=actor)
-    _write(_with_defaults(texts, path.parent), force=force)
+    _write(texts, force=force)
     command = f"{f'{build} && ' if build else ''}splitbrain run {path}"
     return _answer(dict(zip(keys, map(str, texts), strict=False)), list(texts), command)

@@ -17,8 +17,8 @@ from msgspec.structs import replace
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.cluster.user_class import Source, announcing, file_ending_in, text_in
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.plan import Plan, plain_text
+from splitbrain.experiments.define.plan.all_settings import for_rerun
 from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.stored import to_run
@@ -118,7 +118,7 @@ def _text(run: StoredRun, document: dict[str, Any]) -> str:
 
 def _document(run: StoredRun, path: Path) -> dict[str, Any] | None:
     """The document that gives a run's plan, with absolute paths. One that needs no correction is preferred."""
-    plan = to_run(run.plan)
+    plan = to_run(for_rerun(run.plan))
     wanted = _key(plan)
     near = []
     for tree in _trees(run, plan, path):
@@ -139,7 +139,7 @@ def _trees(run: StoredRun, plan: Plan, path: Path) -> Iterator[Tree]:
     """The trees that may give a plan: first with the file of round trips that it names, then with its content."""
     kept = partial(file_ending_in, paths=needs_trust(run.path / PLAN))  # finds a file that only the run has kept
     folders = (*folders_named(plan, run.path / PLAN), Path.cwd(), path.parent, run.path.parent.parent, CATALOG)
-    own = {"name": path.stem, defaults.KEY: plan.revision}
+    own = {"name": path.stem}
     for folder in dict.fromkeys(folder.resolve() for folder in folders):
         with suppress(InvalidFile):
             written = read_extended(run.path / EXPERIMENT, folder=folder)

@@ -13,7 +13,8 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.define import plan as plans
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
-from splitbrain.experiments.define.plan.plan import plain_text, with_own_defaults
+from splitbrain.experiments.define.plan.earlier_defaults import with_own_defaults
+from splitbrain.experiments.define.plan.plan import plain_text
 from splitbrain.experiments.define.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.scenario import MAX_PLACES

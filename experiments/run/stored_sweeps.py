@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan, encode
-from splitbrain.experiments.define.plan.earlier_defaults import with_all_settings
+from splitbrain.experiments.define.plan.all_settings import with_all_settings
 from splitbrain.experiments.define.plan.programs import with_clock
 from splitbrain.experiments.define.plan.user_classes import user_class_paths
 from splitbrain.experiments.results.store import StoredRun, StoreError, open_run

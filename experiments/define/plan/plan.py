@@ -17,7 +17,7 @@ from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.cluster.topology import ALONE
-from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, too_new
+from splitbrain.experiments.define.revision import FIRST_REVISION, too_new
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.text.decoding import decode_json
 
@@ -180,20 +180,6 @@ def decode(data: bytes) -> Plan:
     if plan.fabric not in FABRIC_TABLE:
         raise msgspec.ValidationError(f"there is no fabric {plan.fabric!r}; there are {', '.join(FABRIC_TABLE)}")
     return plan
-
-
-def with_own_defaults(plan: Plan, data: bytes) -> Plan:
-    """A plan that was decoded from `data`, with its own defaults for the settings that were added since.
-
-    This may load the user's classes, unless the plan has stand-ins for them.
-    """
-    if plan.revision == REVISION:
-        return plan
-    from splitbrain.experiments.define.plan.earlier_defaults import (
-        completed,  # imported late: it needs systems and faults
-    )
-
-    return completed(plan, data)
 
 
 def title_of(experiment: str, variant: str | None, matrix: Mapping[str, Any]) -> str:

@@ -3,6 +3,8 @@
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
+from splitbrain.actors.removed_settings import ALWAYS
+from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 from splitbrain.experiments.define.plan.plan import Plan
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.document import Tree
@@ -19,6 +21,7 @@ def trees_of_plan(tree: Tree, plan: Plan) -> Iterator[Tree]:
     """
     of_scenario = plan.scenario.point if plan.scenario else {}
     texts = {path: text for path, text in plan.params.items() if isinstance(text, str) and path not in of_scenario}
+    texts = {path: text for path, text in texts.items() if not _sets_removed(path, plan)}
     folded = {path: text for path, text in texts.items() if path.split(".")[0] in FOLDED}
     own = next((cell for cell in combinations(with_overrides(tree, folded)) if cell.variant == plan.variant), None)
     if own is None:
@@ -27,7 +30,7 @@ def trees_of_plan(tree: Tree, plan: Plan) -> Iterator[Tree]:
     sets = {path: text for path, text in given.items() if path not in plan.matrix}
     swept = tuple((path, text) for path, text in given.items() if path in plan.matrix)
     base = with_overrides(tree, sets | dict(swept))
-    # Earlier releases stored the values of a sweep as texts.
+    # A plan may hold the values of a sweep as texts.
     point = plan.matrix | {path: value_of(path, text).plain() for path, text in swept}
     for chosen in dict.fromkeys((None, plan.variant)):
         with suppress(InvalidFile):  # the other way may be valid
@@ -35,6 +38,12 @@ def trees_of_plan(tree: Tree, plan: Plan) -> Iterator[Tree]:
                 if cell.variant == plan.variant and _is_within(cell.matrix, point):
                     yield cell.tree
                     break
+
+
+def _sets_removed(path: str, plan: Plan) -> bool:
+    """Whether an override names a removed setting, and not a field of the user's that has the same name."""
+    name = path.rpartition(".")[2]
+    return name in ALWAYS and not any(setting.endswith(f".{name}") for setting in flat_parameters_of(plan))
 
 
 def _is_within(point: Mapping[str, object], whole: Mapping[str, object]) -> bool:

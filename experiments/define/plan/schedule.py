@@ -9,7 +9,6 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.streams import stream
 from splitbrain.cluster.user_class import place_of
-from splitbrain.experiments.define.defaults import HEALS_BLOCKS, is_on
 from splitbrain.experiments.define.plan import Steady, Step
 from splitbrain.experiments.define.spec.fields import values_of_keys
 from splitbrain.experiments.define.spec.fitted import Schedule, every_step, has_endless_fault, schedule_of
@@ -32,10 +31,10 @@ def planned(
 
 
 def _fields(schedule: Schedule, servers: int, seed: int, file: ExperimentFile) -> dict[str, Any]:
-    heals_blocks, steps = is_on(HEALS_BLOCKS, file.defaults), []
+    steps = []
     for path, step in schedule.steps:
         key = ".".join(map(str, path[1:]))
-        heal_ns = step.random.heal if step.random and heals_blocks else None
+        heal_ns = step.random.heal if step.random else None
         steps.append(
             plan_of(step, key=key, servers=servers, seed=seed, max_affected=file.max_affected, heal_ns=heal_ns)
         )

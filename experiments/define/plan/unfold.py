@@ -23,6 +23,7 @@ from splitbrain.experiments.define.plan import (
 )
 from splitbrain.experiments.define.plan.plan import LikePlan
 from splitbrain.experiments.define.plan.programs import has_programs
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import OWN
 from splitbrain.experiments.define.spec import Point, Spec
 from splitbrain.experiments.define.spec.fields import values_of_keys
@@ -68,7 +69,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     workloads = [_with_http_routing(workload, point) for workload in workloads_of(file)]
     lines = [text for text in file.expect if point.scenario or _is_of_own_schedule(text)]
     plan = Plan(
-        revision=file.defaults,
+        revision=REVISION,
         experiment=file.name,
         description=file.description,
         variant=point.variant,

@@ -40,16 +40,3 @@ cluster:
 workload:
   routing:
     failover: region # the drivers stay in one data centre
-before_defaults: # what files with lower `defaults` get instead; null: not this key
-  6:
-    system:
-      dynamo:
-        forward_lww: null
-        small_ring: null
-        tokens: 256
-        partitions: 256
-        drop_expired: true
-        exact_each_quorum: null
-        shadow_round: null
-        gossip_settle: null
-    cluster: {tcp_timeout: null}

@@ -5,24 +5,17 @@ from functools import reduce
 from operator import getitem
 from typing import Any
 
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.spec.document import Tree
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
 from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.define.spec.problem import Finding, Path
 
-REFUSES_IN_STEPS = "experiments.define.spec.blank_keys:REFUSES_IN_STEPS"  # its row in `defaults.CHANGES`
 MESSAGE = "it has no value; write one, or leave the key out (null is the value none)"
 
 
-def blank_errors(tree: Tree, number: int) -> Iterator[Finding]:
-    """Errors for the blank keys of the schedule's steps, such as a `for:` whose fault would never heal.
-
-    Args:
-        number: the file's defaults.
-    """
-    if defaults.values_at(number).get(REFUSES_IN_STEPS, True):
-        yield from ((path, message) for path, message in blank_warnings(tree) if _is_in_step(path))
+def blank_errors(tree: Tree) -> Iterator[Finding]:
+    """Errors for the blank keys of the schedule's steps, such as a `for:` whose fault would never heal."""
+    return ((path, message) for path, message in blank_warnings(tree) if _is_in_step(path))
 
 
 def blank_warnings(tree: Tree) -> Iterator[Finding]:

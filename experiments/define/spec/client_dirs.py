@@ -7,24 +7,19 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.spec import overrides
 from splitbrain.experiments.define.spec.document import Tree
 from splitbrain.experiments.define.spec.relative_paths import FOLDER, image_path
 
 OWN_SERVER = "server"
-BUILT_IN_SINCE = 4  # the number of the first defaults with which built-in servers have a folder
 REAL_SYSTEMS = (OWN_SERVER, "etcd", "postgres", "redis")  # by name, so that no system is imported
 
 
 def with_client_dirs(tree: Tree, folder: Path) -> Tree:
     """A file's tree, in which each real service that may read $CLIENT_DIR has a folder.
 
-    A built-in server gets one only if the file names the variable, and its `defaults` are not from before this
-    rule, since each variable changes its digests.
+    A built-in server gets one only if the file names the variable, since each variable changes its digests.
     """
-    number = _entries(tree).get(defaults.KEY)
-    is_earlier = number is not None and number.value in range(BUILT_IN_SINCE)
     for path, settings in list(_real_systems(tree)):
         image = _entries(settings).get("image")
         if image is not None and isinstance(image.value, str):
@@ -33,7 +28,7 @@ def with_client_dirs(tree: Tree, folder: Path) -> Tree:
         if not isinstance(given, dict) or FOLDER in given or isinstance(given.get("client"), str):
             continue
         is_named = "CLIENT_DIR" in repr((given, overrides.without(tree, ("services",)).plain()))
-        if path[-1] == OWN_SERVER or (is_named and not is_earlier):
+        if path[-1] == OWN_SERVER or is_named:
             tree = _with_value(tree, (*path, FOLDER), str(folder.resolve()))
     return tree
 

@@ -4,16 +4,17 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from heapq import heapreplace
 
+from splitbrain.actors.annotations import declaring_class
+from splitbrain.actors.removed_settings import class_name
 from splitbrain.actors.routing import routing_of
 from splitbrain.actors.workload import Workload
-from splitbrain.experiments.define.defaults import setting_name
 
-USUAL_CLIENTS = ("actors.workload:Workload.clients", "actors.programs.workload:ProgramWorkload.clients")
+WITH_USUAL_CLIENTS = ("actors.workload:Workload", "actors.programs.workload:ProgramWorkload")
 
 
 def is_inherited(workload: Workload, field: str) -> bool:
     """Whether a field is that of all workloads, which this workload's class does not declare again."""
-    return setting_name(type(workload), field) == setting_name(Workload, field)
+    return declaring_class(type(workload), field) is declaring_class(Workload, field)
 
 
 def is_sizable(workload: Workload) -> bool:
@@ -22,7 +23,7 @@ def is_sizable(workload: Workload) -> bool:
     Where clients take turns, each is a party to a lock, so their number is part of the experiment.
     """
     is_open = workload.is_open and routing_of(workload) is not None
-    has_usual_default = setting_name(type(workload), "clients") in USUAL_CLIENTS
+    has_usual_default = class_name(declaring_class(type(workload), "clients")) in WITH_USUAL_CLIENTS
     return is_open and not workload.takes_turns and has_usual_default
 
 

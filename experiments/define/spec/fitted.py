@@ -114,7 +114,7 @@ def schedule_of(file: ExperimentFile, fabric: str = SIMULATOR) -> Schedule:
         from splitbrain.experiments.define.spec import mixes  # lazy: few files name one
 
         for index, step in enumerate(mixes.load(name)):
-            fitted = fit(step.with_defaults(file.defaults), systems, beyond=beyond)
+            fitted = fit(step, systems, beyond=beyond)
             if fitted.step is None or any(map(FABRIC_TABLE[fabric].why_unsupported, chosen(step, FAULTS))):
                 schedule.left_out.extend(chosen(step, FAULTS))
             elif (missing := missing_target(step, topology)) is not None:

@@ -6,7 +6,6 @@ from typing import Any
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.rollout import Rollout
 from splitbrain.chaos.schedule import names_in
-from splitbrain.experiments.define.defaults import HEALS_BLOCKS, is_on
 from splitbrain.experiments.define.spec.fitted import every_step, has_endless_fault, schedule_of, steps_within
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.parts import chosen
@@ -22,7 +21,7 @@ def idle_keys(file: ExperimentFile) -> Iterator[Named]:
     for path, step in steps.items():
         yield from Warn.IDLE_STEP.of(_of_other_steps(path, step))
         if not is_hunted:
-            yield from Warn.STEP_TIMES.of(_of_heal(path, step, file.defaults))
+            yield from Warn.STEP_TIMES.of(_of_heal(path, step))
             if step.every and step.start is not None and step.count == 1:
                 yield Warn.STEP_TIMES.at(path, "with count: 1 it begins only at its start; write at, or a higher count")
             if not _is_awaited(path, steps, awaited):
@@ -52,7 +51,7 @@ def _of_other_steps(path: Path, step: Any) -> Iterator[Finding]:
             yield (*path, "max_affected"), f"the limit on servers that are down never skips {name}; leave this out"
 
 
-def _of_heal(path: Path, step: Any, defaults: int) -> Iterator[Finding]:
+def _of_heal(path: Path, step: Any) -> Iterator[Finding]:
     if step.random is None or step.random.heal is None:
         return
     heal_path = (*path, "random", "heal")
@@ -61,8 +60,6 @@ def _of_heal(path: Path, step: Any, defaults: int) -> Iterator[Finding]:
             yield (*path, "until"), "random: {heal: ...} says how long already; to stop the injections, write end"
     elif not has_endless_fault(step):
         yield heal_path, "each step here has its own end, so heal only lengthens the gaps; leave out heal, or the ends"
-    elif not is_on(HEALS_BLOCKS, defaults):
-        yield heal_path, f"with defaults {defaults} it heals no block; write for in each of its steps"
 
 
 def _is_awaited(path: Path, steps: dict[Path, Any], awaited: set[str]) -> bool:

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.experiments.define import defaults
+from splitbrain.experiments.define.revision import too_new
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan
 from splitbrain.experiments.define.selection import Selection, selected, selects
 from splitbrain.experiments.define.spec import overrides
@@ -22,7 +22,6 @@ from splitbrain.experiments.define.spec.fault_support import check_support
 from splitbrain.experiments.define.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.idle_settings import idle_settings
-from splitbrain.experiments.define.spec.implied_defaults import read_experiment
 from splitbrain.experiments.define.spec.kinds import Mistake
 from splitbrain.experiments.define.spec.limits import check_limits
 from splitbrain.experiments.define.spec.misleading_setups import misleading_setups
@@ -41,8 +40,9 @@ from splitbrain.experiments.define.spec.points import (
 from splitbrain.experiments.define.spec.problem import Finding, InvalidFile, Problem, dotted_path, path_text
 from splitbrain.experiments.define.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.define.spec.real_checks import fabric_for
-from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in, resolve_paths
+from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in
 from splitbrain.experiments.define.spec.short_forms import expanded, long_path
+from splitbrain.experiments.define.spec.stored_files import REVISION_KEY, read_experiment, revision_warnings
 from splitbrain.experiments.define.spec.warning_checks import named_warnings, warnings_for_code
 from splitbrain.experiments.define.spec.warning_table import Named, Warn
 from splitbrain.experiments.measure import expect
@@ -97,13 +97,7 @@ def load_spec(
 def with_overrides(tree: Tree, sets: Mapping[str, str]) -> Tree:
     """A file's tree with the values of `--set`: dotted path -> value as the file would write it."""
     tree = expanded(tree)  # a mapping from Python comes from no file
-    if not sets:
-        return tree
-    from splitbrain.experiments.define.spec.earlier_workloads import base_for  # lazy: only for overrides
-
-    paths = sorted(sets, key=lambda path: path != defaults.KEY)  # the defaults decide how the others merge
-    overs = [overrides.assigned(path, sets[path]) for path in paths]
-    return reduce(overrides.merged, overs, base_for(tree, overs))
+    return reduce(overrides.merged, starmap(overrides.assigned, sets.items()), tree)
 
 
 def spec_of(
@@ -123,9 +117,9 @@ def spec_of(
     sets = {dotted_path(setting): text for setting, text in sets.items()}
     bases = {swept: with_overrides(tree, {**sets, **dict(swept)}) for swept in sweep}
     tree = bases[sweep[0]]
-    number = tree.value.get(defaults.KEY) if isinstance(tree.value, dict) else None
-    if number is not None and (message := defaults.too_new(number.value)):
-        raise InvalidFile([tree.problem((defaults.KEY,), message)])
+    number = tree.value.get(REVISION_KEY) if isinstance(tree.value, dict) else None
+    if number is not None and (message := too_new(number.value)):
+        raise InvalidFile([tree.problem((REVISION_KEY,), message)])
     try:
         grid = grid_of(bases, sets, chosen, fabric)
         points, trees = _valid_points(tree, grid, path.parent, sets=sets, fabric=fabric)
@@ -135,7 +129,7 @@ def spec_of(
         raise once_unfolded(tree, lambda meant: spec_of(meant, path, {}, fabric=fabric)) or error from None
     running = [merged for point, merged in zip(points, trees, strict=True) if selects(chosen, point.variant)]
     merges = tuple(dict.fromkeys(warning for merged in running for warning in overrides.merge_warnings(merged)))
-    warnings = list(merges)
+    warnings = [*revision_warnings(tree, path), *merges]
     narrowed = _within_scenarios(tree, points) if has_scenarios(tree) else points
     warnings += _oddities(points, narrowed, trees, fabric=fabric)
     warnings += overridden_sets(sets, [point for point in points if selects(chosen, point.variant)])
@@ -363,7 +357,7 @@ def _read(tree: Tree, variants: tuple[str, ...], fabric: str) -> tuple[Experimen
     if not errors and tree.has_blanks():
         from splitbrain.experiments.define.spec.blank_keys import blank_errors  # lazy: few files have any
 
-        errors = list(islice(blank_errors(tree, file.defaults), MAX_PROBLEMS))
+        errors = list(islice(blank_errors(tree), MAX_PROBLEMS))
     fabric = fabric if errors else fabric_for(file, fabric)
     errors = errors or list(check_order_fabric(file, fabric))
     errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
@@ -383,7 +377,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
         folder: where the files that it names are, if it is a copy from there.
     """
     folder = folder or path.parent
-    tree = resolve_paths(read_experiment(path), folder)
+    tree = read_experiment(path, folder)
     tree = expanded(tree, is_override=overrides.EXTENDS in tree.keys)
     experiment_folders.add(folder.resolve())
     assert isinstance(tree.value, dict)
@@ -400,11 +394,9 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
     if base.resolve() in chain or len(chain) >= MAX_EXTENDED:
         cycle = " -> ".join(file.name for file in (*chain, base))
         raise InvalidFile([tree.problem(("extends",), f"files extend one another without an end: {cycle}")])
-    from splitbrain.experiments.define.spec.earlier_workloads import base_for  # lazy: only for overrides
-
     # A description may state results, which this file's changes may refute.
     inherited = overrides.without(read_extended(base, chain), ("description",))
-    tree = overrides.merged(base_for(inherited, [tree]), overrides.without(tree, ("extends",)))
+    tree = overrides.merged(inherited, overrides.without(tree, ("extends",)))
     return with_client_dirs(tree, folder)
 
 

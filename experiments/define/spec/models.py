@@ -15,7 +15,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.settings import ClusterSettings
-from splitbrain.experiments.define.defaults import CURRENT, FIRST
+from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION
 from splitbrain.experiments.define.spec.fields import (
     Bandwidth,
     CapacityFile,
@@ -343,10 +343,10 @@ class ExperimentFile(FileModel):
         default=None, description="the resources needed, as formulas that `splitbrain size` prints"
     )
     defaults: int = key(
-        default=CURRENT,
-        ge=FIRST,
-        le=CURRENT,
-        description="the number of the defaults for all keys that are left out; findings record it",
+        default=REVISION,
+        ge=FIRST_REVISION,
+        le=REVISION,
+        description="leave it out: the revision of the emulator for which the file was written",
     )
     safe_with_any_timing: bool | None = key(
         default=None,
@@ -355,9 +355,8 @@ class ExperimentFile(FileModel):
 
     @classmethod
     def model_validate(cls, value: Any) -> Self:
-        """Parse a whole file, with the defaults and the products that it names. Raises Unreadable with all errors."""
-        file = super().model_validate(pasted(value) if isinstance(value, dict) else value)
-        return file.with_defaults(file.defaults)
+        """Parse a whole file, with the products that it names. Raises Unreadable with all errors."""
+        return super().model_validate(pasted(value) if isinstance(value, dict) else value)
 
 
 @cache

@@ -22,7 +22,6 @@ from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_o
 from splitbrain.cluster.system_kinds import EMULATED, SystemKind, system_kind
 from splitbrain.cluster.topology import ALONE, Topology, with_racks
 from splitbrain.cluster.user_class import NoSuchClass, place_of
-from splitbrain.experiments.define.defaults import CURRENT
 from splitbrain.experiments.define.spec.client_pools import is_sizable, pool_shares
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
@@ -124,11 +123,11 @@ class WrongSettings(ValueError):
         super().__init__("; ".join(message for _, message in self.problems))
 
 
-def own_settings(kind: type[S], given: Mapping[str, Any] | None, defaults: int = CURRENT) -> S:
+def own_settings(kind: type[S], given: Mapping[str, Any] | None) -> S:
     """Parse the settings of a user-defined class, like those of built-in classes. Raises WrongSettings."""
     try:
         model = settings_model(kind)
-        return settings_of(kind, model.model_validate(given or {}).with_defaults(defaults))
+        return settings_of(kind, model.model_validate(given or {}))
     except Unreadable as error:
         raise WrongSettings([(mistake.path, mistake.message) for mistake in error.mistakes]) from error
     except TypeError as error:  # no `Settings` class, or a field of a type that files can't express
@@ -201,7 +200,7 @@ def has_preload(file: ExperimentFile) -> bool:
 def _own_workload(item: Any, path: Path) -> tuple[type[Workload], Workload]:
     try:
         kind = load_workload(item.use)
-        return kind, own_settings(kind, item.with_, item.defaults_number)
+        return kind, own_settings(kind, item.with_)
     except NoSuchClass as error:
         raise WrongSettings([((*path, "use"), str(error))]) from error
     except WrongSettings as error:
@@ -253,7 +252,7 @@ def system_in(choice: Any, path: Path) -> ChosenSystem:
         own_system(choice.use)  # even with a mutant, because a hunt runs both
         reference = choice.mutant or choice.use
         kind = own_system(reference)
-        settings = own_settings(kind.settings_type, choice.with_, choice.defaults_number)
+        settings = own_settings(kind.settings_type, choice.with_)
         return ChosenSystem(place_of(kind) or reference, kind, settings, (*path, "with"))
     (name,) = chosen(choice, SYSTEMS)
     settings = settings_of(SYSTEMS[name].settings_type, model_of(choice, name))
@@ -263,7 +262,7 @@ def system_in(choice: Any, path: Path) -> ChosenSystem:
 def fault_of_step(step: Any) -> Fault:
     """The fault of a step, which names exactly one. Raises NoSuchClass, WrongSettings for a user-defined one."""
     if step.fault is not None:
-        return own_settings(load(step.fault), step.with_, step.defaults_number)
+        return own_settings(load(step.fault), step.with_)
     (name,) = chosen(step, FAULTS)
     return settings_of(FAULTS[name], model_of(step, name))
 

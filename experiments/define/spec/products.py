@@ -3,9 +3,8 @@
 The law: a file with `like` has the plans of the file in which the product's keys are written wherever it has none of
 its own. They are pasted last, after all overrides, so a variant that replaces the system inherits nothing.
 
-A product's file has up to four keys. `system` has its settings under the system's name, `cluster` is as in any file,
-and `workload` has the keys for each workload that calls the system. `before_defaults` maps a number of `defaults` to
-what these three had before it, with null for a key that they lacked, so that a pinned file keeps its run.
+A product's file has up to three keys. `system` has its settings under the system's name, `cluster` is as in any file,
+and `workload` has the keys for each workload that calls the system.
 """
 
 import copy
@@ -16,7 +15,6 @@ from typing import Annotated, Any, NamedTuple
 
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.user_class import NoSuchClass
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.spec.document import Tree, read_tree
 from splitbrain.experiments.define.spec.fields import reading, settings_model
 from splitbrain.experiments.define.spec.file_model import Key, fields_of
@@ -54,11 +52,6 @@ def file_of(product: str) -> FilePath:
     return FOLDER / f"{product}.yaml"
 
 
-def current_text(product: str) -> str:
-    """A product's file with its comments, up to `before_defaults`, which comes last and is no key for users."""
-    return file_of(product).read_text(encoding="utf-8").partition("\nbefore_defaults:")[0].rstrip()
-
-
 @cache
 def _keys_of(product: str) -> dict[str, Any]:
     keys: dict[str, Any] = read_tree(file_of(product)).plain()
@@ -94,7 +87,7 @@ def resolved(document: dict[str, Any]) -> Resolved:
     document = copy.deepcopy(document)
     likes = []
     for path, product in sorted(named, key=lambda like: PRECEDENCE.index(like[1])):
-        settings, keys = document, _keys_at(product, document.get(defaults.KEY))
+        settings, keys = document, _keys_of(product)
         for key in path:
             settings = settings[key]
         del settings[LIKE]
@@ -152,29 +145,6 @@ def _paste(own: dict[str, Any], given: Mapping[str, Any], path: Path) -> dict[Pa
 
 def _long_form(key: str, value: Any) -> Any:
     return {SHORT_FORMS[key]: value} if key in SHORT_FORMS and isinstance(value, str) else value
-
-
-def _keys_at(product: str, pinned: object) -> dict[str, Any]:
-    """A product's keys for a file with this value of `defaults`."""
-    keys = _keys_of(product)
-    changes = keys.get("before_defaults", {})
-    for number in sorted(changes, key=int, reverse=True):
-        if isinstance(pinned, int) and pinned < int(number):
-            keys = _patched(keys, changes[number])
-    return keys
-
-
-def _patched(keys: Mapping[str, Any], patch: Mapping[str, Any]) -> dict[str, Any]:
-    """A copy with the patch's values, at any depth. None removes a key."""
-    patched = dict(keys)
-    for key, value in patch.items():
-        if value is None:
-            del patched[key]
-        elif isinstance(value, dict) and isinstance(keys.get(key), dict) and key not in ONE_VALUE:
-            patched[key] = _patched(keys[key], value)
-        else:
-            patched[key] = value
-    return patched
 
 
 def _cluster_keys(keys: Mapping[str, Any], document: Mapping[str, Any]) -> dict[str, Any]:

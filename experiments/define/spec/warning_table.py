@@ -16,7 +16,7 @@ class Warn(Enum):
 
     BLANK_KEY = "A key has no value."
     OVERRIDE = "An override keeps more than it lists, removes nothing, or is replaced by another."
-    OTHER_RUN = "A stored file was edited, or a sweep keeps the earlier defaults with which it began."
+    OTHER_RUN = "A stored file was edited, or a file is for [another revision](#defaults) of the emulator."
     IDLE_SETTING = "A setting has no effect beside the others, on real servers, or in this command."
     SYSTEM_SETTINGS = "A system's settings don't fit each other, or its number of servers."
     ETCD_MODEL = "Raft has settings of etcd, but runs without the [model of etcd](../systems/raft.md#like-etcd)."

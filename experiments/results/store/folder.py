@@ -17,7 +17,7 @@ import msgspec
 from splitbrain.cluster.start_time import START, Start
 from splitbrain.cluster.whole_files import draft_of, write_atomically
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.plan import with_own_defaults
+from splitbrain.experiments.define.plan.earlier_defaults import with_own_defaults
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.results.store import checksums
 from splitbrain.experiments.results.store import origin as origins

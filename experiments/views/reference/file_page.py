@@ -1,6 +1,5 @@
 """docs/reference/file.md: the experiment file, key by key, from the models that read it."""
 
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.spec.file_model import FileModel
 from splitbrain.experiments.define.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.define.spec.points import FIXED
@@ -77,7 +76,6 @@ def file_format_md() -> str:
         targets=_words("targets", "target"),
         mixes=_words("mixes", "mix"),
         fixed=code_list(FIXED),
-        defaults=_changed_defaults(),
         final=_keys(FinalFile),
         hunt=_keys(HuntFile),
         claim=_keys(ClaimFile),
@@ -95,11 +93,6 @@ def _keys(model: type[FileModel]) -> str:
         example = f"`{examples[key]}`" if key in examples else ""
         rows.append((f"`{key}`", purpose, CHOICES.get(key, allowed), shown, example))
     return table(("key", "meaning", "allowed values", "default", "example"), rows)
-
-
-def _changed_defaults() -> str:
-    rows = [(str(change.number), change.summary) for change in defaults.CHANGES]
-    return table(("number", "defaults"), [(str(defaults.FIRST), "those of the releases up to 0.9.5"), *rows])
 
 
 def _words(list_name: str, heading: str) -> str:

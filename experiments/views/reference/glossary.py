@@ -59,14 +59,14 @@ def systems(only: Names = None) -> Iterator[Term]:
 def products(only: Names = None) -> Iterator[Term]:
     """The products that `like` selects, with their files."""
     for name in _among(SYSTEM_OF_PRODUCT, only):
-        from splitbrain.experiments.define.spec.products import current_text
+        from splitbrain.experiments.define.spec.products import file_of
 
         line = f"The settings with which {SYSTEM_OF_PRODUCT[name]} behaves like {name}."
         usage = (
             f"To use them: `{like_line(name)}`. Your own keys win. Those under `workload` apply to each workload that "
             "calls the system."
         )
-        text = textwrap.indent(current_text(name), "    ", lambda _: True)
+        text = textwrap.indent(file_of(name).read_text(encoding="utf-8").rstrip(), "    ", lambda _: True)
         yield Term("product", name, line, f"{line} {usage}\n\n{text}")
 
 

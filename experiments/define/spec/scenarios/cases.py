@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import reduce
 from typing import NamedTuple
 
-from splitbrain.experiments.define.defaults import is_on
 from splitbrain.experiments.define.scenario import LeftOut, title_at
 from splitbrain.experiments.define.spec import overrides
 from splitbrain.experiments.define.spec.document import Tree
@@ -25,7 +24,6 @@ from splitbrain.experiments.define.spec.setting_text import duration_text
 KEY = "places"
 SIZES = ("warm_up", "duration")  # the keys that a row with places sets
 RESENT = "resent"  # the key of a row with places whose lost packets are sent again
-RESENDS = "experiments.define.spec.scenarios.cases:RESENDS"  # its row in `defaults.CHANGES`
 
 
 class Setup(NamedTuple):
@@ -111,7 +109,7 @@ def _lacks_tcp(row: Row, design: ExperimentFile) -> bool:
             [Problem(*row.tree.mark_of((RESENT,)), f"scenarios.{row.name}.{RESENT}", "write true or false")]
         )
     has_transport = isinstance(cluster := written.get("cluster"), dict) and "transport" in cluster
-    return is_resent and not has_transport and is_on(RESENDS, design.defaults) and not has_tcp(design)
+    return is_resent and not has_transport and not has_tcp(design)
 
 
 def _needs_tcp(row: Row, design: ExperimentFile) -> bool:

@@ -11,7 +11,7 @@ import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.earlier_defaults import with_all_settings
+from splitbrain.experiments.define.plan.all_settings import with_all_settings
 from splitbrain.experiments.define.plan.scenarios import design_point, scenario_of
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.plan.user_files import user_files

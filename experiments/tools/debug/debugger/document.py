@@ -14,7 +14,7 @@ import msgspec
 
 from splitbrain.cluster.user_class import file_ending_in
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.earlier_defaults import with_all_settings
+from splitbrain.experiments.define.plan.all_settings import with_all_settings
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.programs import has_programs, with_clock
 from splitbrain.experiments.define.spec import InvalidFile, overrides
