@@ -23,6 +23,7 @@ from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import Tree, scalar, tree_of
@@ -30,6 +31,7 @@ from splitbrain.experiments.define.spec.latency import HERE, WRITTEN
 from splitbrain.experiments.define.spec.load import read_extended, spec_of, with_overrides
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
 from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.stored_files import REVISION_KEY
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.description import PLAN
@@ -106,8 +108,11 @@ def run_options(plan: Plan) -> str:
 
 
 def _text(run: StoredRun, document: dict[str, Any]) -> str:
-    digest = f", digest {run.summary.digest}" if run.summary and run.summary.digest else ""
-    comment = one_line(f"From run {run.origin.run}: {run.plan.title}{digest}")
+    comment = one_line(f"From run {run.origin.run}: {run.plan.title}")
+    if run.plan.revision != REVISION:
+        comment += ". The emulator has changed since, so this file may give another run"
+    elif run.summary and run.summary.digest:
+        comment += one_line(f", digest {run.summary.digest}")
     lines = [f"# {comment}\n"]
     for key, value in document.items():
         style = None if isinstance(value, dict | list) else False  # None: innermost mappings are on one line
@@ -140,13 +145,14 @@ def _trees(run: StoredRun, plan: Plan, path: Path) -> Iterator[Tree]:
     kept = partial(file_ending_in, paths=needs_trust(run.path / PLAN))  # finds a file that only the run has kept
     folders = (*folders_named(plan, run.path / PLAN), Path.cwd(), path.parent, run.path.parent.parent, CATALOG)
     own = {"name": path.stem}
+    left_out = (*own, REVISION_KEY, *NOT_OF_ONE_RUN)
     for folder in dict.fromkeys(folder.resolve() for folder in folders):
         with suppress(InvalidFile):
             written = read_extended(run.path / EXPERIMENT, folder=folder)
             written = map_paths(written, lambda file: (kept(file) or file) if file.endswith(".py") else file)
             for file in (written, *_with_round_trips(written, plan)):
                 for tree in trees_of_plan(file, plan):
-                    document = overrides.without(resolve_paths(tree, Path()), (*own, *NOT_OF_ONE_RUN)).plain()
+                    document = overrides.without(resolve_paths(tree, Path()), left_out).plain()
                     document = own | with_paths(document, kept) | {"seed": plan.seed} | _expectations(plan)
                     tree = tree_of(document, path.name)
                     yield from (tree, *_with_round_trips(tree, plan))

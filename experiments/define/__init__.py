@@ -4,6 +4,5 @@ spec/             the keys of the file, their validation, and the built-in scena
 plan/             one run, with every default filled in
 products/         the settings that `like: etcd` and similar stand for
 examples/         the programs that `splitbrain new` copies
-defaults.py       the defaults that have changed between releases
-default_changes/  the rows of that table
+revision.py       the revision of the emulator, which plans and findings record
 """

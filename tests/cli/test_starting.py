@@ -9,7 +9,6 @@ from support.command import TWO, refused, splitbrain, write
 
 from splitbrain.experiments.cli import COMMANDS
 from splitbrain.experiments.cli.tools.replay_difference import difference
-from splitbrain.experiments.define.defaults import CURRENT
 from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
 
 COUNTER = """\
@@ -58,25 +57,24 @@ def test_the_expectations_of_raft_vs_dynamo_hold(seeds):
     assert (result.code, len(result.document["runs"])) == (0, 2 * seeds)
 
 
-def test_a_copy_of_a_built_in_experiment_differs_only_in_name_and_defaults_and_has_no_description(tmp_path):
+def test_a_copy_of_a_built_in_experiment_differs_only_in_name_and_has_no_description(tmp_path):
     for name in names_of_experiments():
         assert splitbrain("new", "123", "--from", name, "--force").code == 0
         original = (CATALOG / f"{name}.yaml").read_text()
         copy = (tmp_path / "123.yaml").read_text()
-        expected = yaml.load(original, yaml.CBaseLoader) | {"name": "123", "defaults": str(CURRENT)}
+        expected = yaml.load(original, yaml.CBaseLoader) | {"name": "123"}
         assert expected.pop("description")  # its own, also if it extends another file
         assert yaml.load(copy, yaml.CBaseLoader) == expected
-        assert copy.count("# ") == original.count("# ") + 1
+        assert copy.count("# ") == original.count("# ")
     assert splitbrain("validate", "123.yaml").code == 0
 
 
 @pytest.mark.parametrize(
     "option", ["", "--actor", "--services", "--server", "--program", "--tests", "--from dynamo-vs-cassandra"]
 )
-def test_every_new_experiment_has_the_current_defaults(option, tmp_path):
+def test_no_new_experiment_names_a_revision(option, tmp_path):
     assert splitbrain("new", "mine", *option.split()).code == 0
-    assert {yaml.safe_load(file.read_text())["defaults"] for file in tmp_path.rglob("*.yaml")} == {CURRENT}
-    assert not any("defaults:" in workflow.read_text() for workflow in tmp_path.rglob("*.yml"))
+    assert {"defaults" in yaml.safe_load(file.read_text()) for file in tmp_path.rglob("*.yaml")} == {False}
 
 
 def test_a_copy_comes_with_its_go_module_and_the_command_that_builds_it(tmp_path):

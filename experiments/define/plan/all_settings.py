@@ -31,8 +31,6 @@ def with_all_settings(plan: Plan) -> Plan:
 
 def for_rerun(plan: Plan) -> Plan:
     """A stored plan as today's emulator runs it. It keeps its stand-ins, if it has any."""
-    if plan.revision == REVISION:
-        return plan
     return replace(with_changed_settings(plan, _with_routing), revision=REVISION)
 
 

@@ -55,8 +55,6 @@ class FaultSupport(NamedTuple):
             is_smear = name == "leap_second" and getattr(fault, "by", None) == "smear"
             if may_hit and is_smear and is_real(system) and system.tolerance().why_unsupported("clock_drift"):
                 return f"{short_name(system.name)} supports only by: step in real time; set `clock: virtual`"
-            if may_hit and name == "failed_call" and not getattr(system.settings, "strict_fsync", True):
-                return "a server that exits after a failed call is restarted only with `strict_fsync: true`; set that"
         return None
 
     def refusals(self, path: Path, step: Any) -> Iterator[Finding]:

@@ -15,11 +15,11 @@ import msgspec
 
 from splitbrain.actors.removed_settings import ALWAYS
 from splitbrain.cluster.user_class import text_in
-from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION
+from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, too_new
 from splitbrain.experiments.define.spec.document import Tree, parse, text_of
 from splitbrain.experiments.define.spec.finding_header import has_fields
 from splitbrain.experiments.define.spec.old_findings import is_old_finding
-from splitbrain.experiments.define.spec.problem import Problem
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.define.spec.relative_paths import locate, map_paths, resolve_paths
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.text.decoding import decode_json
@@ -39,8 +39,10 @@ def read_experiment(path: Path, folder: Path) -> Tree:
     """A file's tree, with absolute paths for the files that it names in this folder. Raises InvalidFile."""
     text = text_of(path)
     tree = _parsed(text, path, folder)
-    if _stored_revision(path, text) is None:
+    if (revision := _stored_revision(path, text)) is None:
         return tree
+    if message := too_new(revision):
+        raise InvalidFile([Problem(str(path), 0, "", message)])
     return _without(tree, [value for _, value in _removed_settings(tree)])
 
 
@@ -56,7 +58,7 @@ def revision_warnings(tree: Tree, path: Path) -> list[Problem]:
         return [Problem(str(path), 0, "", message, WARNING)]
     if stored is not None:
         for name, value in _removed_settings(_parsed(text, path, path.parent)):
-            if name not in ALWAYS or value.value is not ALWAYS[name]:
+            if name not in ALWAYS or value.plain() not in (ALWAYS[name], [ALWAYS[name]]):  # a matrix has a list
                 message = f"this value was removed, and the file runs without it, {MAY_DIFFER}"
                 return [Problem(*value.mark, name, message, WARNING)]
     return []

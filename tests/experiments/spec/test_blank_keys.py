@@ -29,7 +29,6 @@ def test_a_forgotten_value_in_a_step_is_an_error(tmp_path):
 @pytest.mark.parametrize(
     ("more", "path"),
     [
-        (BLANK_FOR + "defaults: 2\n", "chaos[0].for"),
         ("    rate:\n", "workload.register.rate"),
         ("variants:\n  open:\n    workload.register.rate:\n", "workload.register.rate"),
         ("final:\n", "final"),

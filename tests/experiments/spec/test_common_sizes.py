@@ -30,7 +30,7 @@ RING = {"name": "sizes", "cluster": {"nodes": 9}, "system": {"dynamo": {}}, "wor
 RAFT = RING | {"cluster": {"nodes": 3}, "system": {"raft": {}}}
 WEB = {
     "name": "sizes",
-    "services": {"web": {"web": {"timeout": "200ms", "routing": None}}, "cache": {"cache": {}}, "db": {"database": {}}},
+    "services": {"web": {"web": {"timeout": "200ms"}}, "cache": {"cache": {}}, "db": {"database": {}}},
     "workload": {"register": CLIENTS},
 }
 LOG = {
@@ -81,18 +81,6 @@ def test_a_ring_beside_a_store_of_transactions_has_no_known_load():
     assert "ring" in {plan.scenario.place for plan in plans}
 
 
-def test_earlier_defaults_keep_their_scenarios():
-    plans = plans_of(RING | {"defaults": 4}, "no-fault", "slow-server", "packet-loss")
-    assert [(plan.scenario.selector, plan.scenario.title) for plan in plans] == [
-        ("no-fault", "no fault"),
-        ("slow-server", "server 50ms slow"),
-        ("packet-loss", "5% packet loss"),
-    ]
-    assert {(plan.cluster.transport, plan.duration_ns) for plan in plans} == {("datagram", 18 * SECOND)}
-    assert plans[1].chaos[0].settings["nodes"] == ("n1",)
-    assert plans_of(WEB | {"defaults": 4}, "no-fault")[0].duration_ns == 90 * SECOND
-
-
 @pytest.mark.parametrize(
     ("cluster", "runs", "title"),
     [
@@ -115,7 +103,7 @@ def test_resent_is_true_or_false():
 def test_the_calm_run_over_tcp_measures_its_row_and_is_no_cell(tmp_path):
     file = RAFT | only("no-fault", "packet-loss") | {"workload": {"register": {"rate": "5/s", "timeout": "200ms"}}}
     file["scenarios"]["packet-loss"] = {"chaos.0.loss.share": "0.0001%"}
-    splitbrain.run(file | {"defaults": 4}, store=tmp_path)
+    splitbrain.run(file, store=tmp_path, set={"scenarios.packet-loss.resent": False})
     group = splitbrain.run(file, store=tmp_path)
     assert [cell["scenario"] for cell in group.scenarios()] == ["no-fault", "packet-loss"]
     calm, loss, baseline = (Run(run.stored.plan, run.stored.summary) for run in group.runs)

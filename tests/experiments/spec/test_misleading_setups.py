@@ -99,22 +99,6 @@ def test_users_should_not_move_with_the_servers(other, workload, paths):
 
 
 @pytest.mark.parametrize(
-    ("nodes", "paths"),
-    [
-        (["n3", "n1"], ["nodes"]),
-        (["not leader", "leader"], ["nodes"]),
-        (["n2", "n3..n5", "n10"], []),
-        (["random", "random"], []),
-        ("all", []),
-    ],
-)
-def test_a_list_does_not_order_a_rolling_restart_of_earlier_defaults(nodes, paths):
-    chaos = [{"at": "1s", "rolling_restart": {"nodes": nodes}}]
-    assert warned(chaos=chaos, defaults=2) == paths
-    assert warned(chaos=chaos) == []
-
-
-@pytest.mark.parametrize(
     ("settings", "time", "paths"),
     [
         ({}, "3s", ["parallel_write"]),

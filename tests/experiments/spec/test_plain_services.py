@@ -58,11 +58,6 @@ def test_a_service_has_the_folder_of_the_file_that_declares_it(path):
     assert planned(child, "client_dir") == [*[str(path.parent)] * 3, None, str(child.parent)]
 
 
-def test_earlier_defaults_add_no_variable_to_a_built_in_server(path):
-    path.write_text(FILE + "defaults: 3")
-    assert planned(path, "client_dir")[2:] == [None, None]
-
-
 def test_a_hunt_gives_the_folder_to_a_service_that_a_variant_adds(path):
     path.write_text(FILE + "variants: {more: {services.job: {server: {run: sleep 9}}}}")
     (space,) = swarm_of(path).spaces

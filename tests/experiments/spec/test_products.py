@@ -125,21 +125,10 @@ def test_a_file_has_the_plan_of_the_product_pasted_under_its_own_keys(tmp_path, 
 @pytest.mark.parametrize(("product", "system"), SYSTEM_OF_PRODUCT.items())
 def test_a_product_has_only_keys_that_apply_and_causes_no_warning(product, system):
     keys = yaml.safe_load(products.file_of(product).read_text())
-    assert keys.keys() <= {"system", "cluster", "workload", "before_defaults"}
-    for number in keys.get("before_defaults", {}):
-        assert spec(system={system: {"like": product}}, defaults=number - 1).warnings == ()
+    assert keys.keys() <= {"system", "cluster", "workload"}
     assert list(keys["system"]) == [system]
     plans(system=system, workload={"register": keys.get("workload", {})})  # a misspelt key would be left out silently
     assert spec(system={system: {"like": product}}).warnings == ()
-
-
-@pytest.mark.parametrize(
-    ("number", "cluster"), [(6, {"fsync": "3ms"}), (5, {"fsync": "2ms"}), (4, {"fsync": "2ms"}), (3, {"nodes": 5})]
-)
-def test_a_pinned_file_gets_the_keys_that_the_product_had_then(changed, number, cluster):
-    earlier = {4: {"cluster": {"fsync": None, "nodes": 5}}, 6: {"cluster": {"fsync": "2ms"}}}
-    changed("etcd", cluster={"fsync": "3ms"}, before_defaults=earlier)
-    assert products.pasted({"system": ETCD, "defaults": number})["cluster"] == cluster
 
 
 def test_each_file_is_a_product():
@@ -164,7 +153,6 @@ def test_null_turns_the_product_off():
         ("register", ("auto", "region")),
         ({"register": None}, ("auto", "region")),
         ([{"name": "users", "register": {"routing": "spread"}}], ("spread", "region")),
-        ({"register": {"routing": None}}, None),
         ("OWN:Plain", ("auto", "region")),
         ({"use": "OWN:Plain", "with": {"routing": "spread"}}, ("spread", "region")),
         ({"use": "OWN:Plain", "routing": {"failover": "never"}}, ("auto", "never")),
@@ -185,10 +173,9 @@ def test_each_form_of_a_workload_gets_the_keys_that_it_has(tmp_path, changed, wo
     assert ((found["choose"], found["failover"]) if isinstance(found, dict) else found) == routing
 
 
-@pytest.mark.parametrize(("number", "timeout_s"), [(5, 900), (6, 30)])
-def test_cassandra_has_its_tcp_timeout_unless_the_file_is_pinned(number, timeout_s):
-    (plan,) = plans(defaults=number, system=CASSANDRA)
-    assert plan.cluster.tcp_timeout_ns == timeout_s * 10**9
+def test_cassandra_has_its_tcp_timeout():
+    (plan,) = plans(system=CASSANDRA)
+    assert plan.cluster.tcp_timeout_ns == 30 * 10**9
 
 
 @pytest.mark.parametrize(("first", "second"), [(ETCD, CASSANDRA), (CASSANDRA, ETCD)])
@@ -286,7 +273,6 @@ def test_an_order_stands_in_for_the_products_transport(tmp_path):
 @pytest.mark.parametrize(("product", "system"), SYSTEM_OF_PRODUCT.items())
 def test_explain_prints_a_products_file_and_its_system_points_to_it(product, system):
     keys = yaml.safe_load(products.file_of(product).read_text())
-    keys.pop("before_defaults", None)
     for word in (product, "like"):
         (entry,) = (term for term in glossary.find(word) if (term.kind, term.name) == ("product", product))
         printed = entry.paragraph.partition("\n\n")[2]
@@ -294,10 +280,3 @@ def test_explain_prints_a_products_file_and_its_system_points_to_it(product, sys
         assert all(line.strip() in products.file_of(product).read_text() for line in printed.splitlines())
         assert " # " in printed
     assert f"`splitbrain explain {product}`" in glossary.find(system)[0].paragraph
-
-
-@pytest.mark.parametrize(("number", "forwards"), [(4, True), (5, False), (6, False)])
-def test_a_pinned_file_gets_no_setting_that_its_product_gained_later(number, forwards):
-    (inherited,) = plans(defaults=number, system=CASSANDRA)
-    (written,) = plans(defaults=number, system={"dynamo": {"like": "cassandra", "forward_lww": forwards}})
-    assert settings(inherited) == settings(written)

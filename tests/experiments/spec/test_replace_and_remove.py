@@ -133,7 +133,6 @@ def test_null_removes_only_an_inherited_workload(load, way):
     base = BASE | {"workload": {"set": {"rate": "5/s"}}, "check": []}
     change = {"set": None, "register": None}
     assert workloads(load(way, "workload", change, base)) == [("register", None)]
-    assert dict(workloads(load(way, "workload", change, base | {"defaults": 6}))) == change
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,136 @@
+"""A file may give a removed setting its fixed value. Only what splitbrain stored may have the other."""
+
+import json
+from importlib import import_module
+
+import msgspec
+import pytest
+import yaml
+from support.command import splitbrain
+
+from splitbrain.actors.removed_settings import ALWAYS, REMOVED, class_name, without_removed
+from splitbrain.actors.settings import settings_from
+from splitbrain.chaos.rollout import Rollout
+from splitbrain.experiments.define.plan.earlier_defaults import IF_ABSENT
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import InvalidFile, load_spec
+from splitbrain.experiments.define.spec.fields import settings_model
+from splitbrain.experiments.define.spec.finding_header import Header, comments_of
+from splitbrain.experiments.measure.workloads import WORKLOADS
+from splitbrain.experiments.results.store import open_run
+
+FILE = {
+    "name": "plain",
+    "cluster": {"nodes": 3},
+    "system": {"dynamo": {}},
+    "workload": {"register": {"rate": "20/s"}},
+    "duration": "1s",
+}
+FINDING = comments_of(Header(violation="linearizable"))
+OWN = """
+from splitbrain.chaos.faults.crash import Crash
+
+class Mine(Crash, frozen=True, kw_only=True):
+    whole: bool = True
+"""
+
+
+def class_named(name):
+    module, _, attribute = name.partition(":")
+    return getattr(import_module(f"splitbrain.{module}"), attribute)
+
+
+def load(folder, keys, header=""):
+    (file := folder / "file.yaml").write_text(header + yaml.safe_dump(FILE | keys))
+    return load_spec(file)
+
+
+def plans_of(spec):
+    return unfold(spec, fabric="sim")
+
+
+def with_poll_first(value):
+    """Each way in which a file can set it."""
+    return [
+        {"system": {"dynamo": {"poll_first": value}}},
+        {"variants": {"one": {"system.dynamo.poll_first": value}}},
+        {"matrix": {"system.dynamo.poll_first": [value]}},
+    ]
+
+
+@pytest.mark.parametrize("owner", REMOVED)
+def test_a_class_takes_only_the_fixed_value_of_its_removed_settings(owner):
+    kind = class_named(owner)
+    assert class_name(kind) == owner
+    for name, always in REMOVED[owner].items():
+        assert name not in kind.__struct_fields__
+        assert ALWAYS[name] is always
+        for value, errors in ((always, 0), (not always, 1), ("yes", 1)):
+            mistakes = []
+            settings_model(kind).read({name: value}, (), mistakes)
+            assert sum(mistake.path == (name,) for mistake in mistakes) == errors
+
+
+@pytest.mark.parametrize("owner", IF_ABSENT)
+def test_the_values_of_absent_settings_are_listed_under_the_class_that_declares_them(owner):
+    kind = class_named(owner)
+    assert class_name(kind) == owner
+    assert IF_ABSENT[owner].keys() <= kind.__annotations__.keys()
+
+
+@pytest.mark.parametrize("keys", with_poll_first(True))
+def test_the_fixed_value_changes_nothing(keys, tmp_path):
+    spec = load(tmp_path, keys)
+    assert spec.warnings == ()
+    assert plans_of(spec)[0].system == plans_of(load(tmp_path, {}))[0].system
+
+
+@pytest.mark.parametrize("keys", with_poll_first(False))
+def test_the_other_value_is_an_error_except_in_a_stored_file(keys, tmp_path):
+    with pytest.raises(InvalidFile, match="poll_first: this setting was removed, and is always true; delete it"):
+        load(tmp_path, keys)
+    spec = load(tmp_path, keys, FINDING)
+    assert [(warning.name, warning.path) for warning in spec.warnings] == [("other-run", "poll_first")]
+    assert plans_of(spec)[0].system == plans_of(load(tmp_path, {}))[0].system
+
+
+def test_only_a_stored_file_may_have_no_routing(tmp_path):
+    keys = {"workload": {"register": {"rate": "20/s", "routing": None}}}
+    with pytest.raises(InvalidFile, match="routing: the value null was removed"):
+        load(tmp_path, keys)
+    assert plans_of(load(tmp_path, keys, FINDING)) == plans_of(load(tmp_path, {}))
+
+
+@pytest.mark.parametrize("header", ["", FINDING], ids=["own", "stored"])
+def test_a_users_field_may_have_the_name_of_a_removed_setting(header, tmp_path):
+    (tmp_path / "own.py").write_text(OWN)
+    step = {"at": "500ms", "for": "100ms", "fault": "own.py:Mine", "with": {"nodes": "n1", "whole": False}}
+    (plan,) = plans_of(load(tmp_path, {"chaos": [step]}, header))
+    assert plan.chaos[0].settings["whole"] is False
+
+
+def test_stored_settings_lose_only_what_their_class_has_lost():
+    class Mine(Rollout, frozen=True, kw_only=True):
+        in_order: bool = True
+
+    assert without_removed({"in_order": False, "whole": False}, Rollout) == {"whole": False}
+    assert without_removed({"in_order": False}, Mine) == {"in_order": False}
+    register = WORKLOADS["register"]
+    assert settings_from({"routing": {"heeds_late_errors": True}}, register) == register()
+
+
+def test_a_run_that_had_the_other_value_opens_and_gives_a_valid_file(tmp_path):
+    load(tmp_path, {})
+    splitbrain("run", tmp_path / "file.yaml", store=tmp_path / "runs")
+    (run,) = (tmp_path / "runs").glob("2*")
+    today = open_run(run).plan
+    (run / "checksums.sha256").unlink()
+    for name in ("plan.json", "summary.json"):
+        stored = json.loads((run / name).read_text()) | {"params": {"system.dynamo.poll_first": "false"}}
+        if name == "plan.json":
+            stored["origin"]["checksums"] = False
+            stored["system"]["settings"]["poll_first"] = False
+        (run / name).write_text(json.dumps(stored))
+    assert msgspec.to_builtins(open_run(run).plan.system.settings) == today.system.settings
+    assert splitbrain("new", tmp_path / "again", "--from", run).code == 0
+    assert plans_of(load_spec(tmp_path / "again.yaml"))[0].system == plans_of(load(tmp_path, {}))[0].system
