@@ -9,7 +9,7 @@ from rich.console import Console
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
-from splitbrain.experiments.define.spec.implied_defaults import read_experiment
+from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
 from splitbrain.experiments.run.trial import SeveralRuns, Trial, title_of
 from splitbrain.experiments.text.folding import screen_width

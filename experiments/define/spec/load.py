@@ -40,7 +40,7 @@ from splitbrain.experiments.define.spec.points import (
 from splitbrain.experiments.define.spec.problem import Finding, InvalidFile, Problem, dotted_path, path_text
 from splitbrain.experiments.define.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.define.spec.real_checks import fabric_for
-from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in
+from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in, resolve_paths
 from splitbrain.experiments.define.spec.short_forms import expanded, long_path
 from splitbrain.experiments.define.spec.stored_files import REVISION_KEY, read_experiment, revision_warnings
 from splitbrain.experiments.define.spec.warning_checks import named_warnings, warnings_for_code
@@ -377,7 +377,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
         folder: where the files that it names are, if it is a copy from there.
     """
     folder = folder or path.parent
-    tree = read_experiment(path, folder)
+    tree = resolve_paths(read_experiment(path), folder)
     tree = expanded(tree, is_override=overrides.EXTENDS in tree.keys)
     experiment_folders.add(folder.resolve())
     assert isinstance(tree.value, dict)

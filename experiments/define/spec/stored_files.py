@@ -20,7 +20,7 @@ from splitbrain.experiments.define.spec.document import Tree, parse, text_of
 from splitbrain.experiments.define.spec.finding_header import has_fields
 from splitbrain.experiments.define.spec.old_findings import is_old_finding
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
-from splitbrain.experiments.define.spec.relative_paths import locate, map_paths, resolve_paths
+from splitbrain.experiments.define.spec.relative_paths import locate, map_paths
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.text.decoding import decode_json
 
@@ -35,15 +35,18 @@ class _Plan(msgspec.Struct):
     revision: int = msgspec.field(default=FIRST_REVISION, name=REVISION_KEY)
 
 
-def read_experiment(path: Path, folder: Path) -> Tree:
-    """A file's tree, with absolute paths for the files that it names in this folder. Raises InvalidFile."""
+def read_experiment(path: Path) -> Tree:
+    """A file's tree, with a finding's paths located, and without a stored file's removed settings.
+
+    Raises: InvalidFile.
+    """
     text = text_of(path)
-    tree = _parsed(text, path, folder)
+    tree = _parsed(text, path)
     if (revision := _stored_revision(path, text)) is None:
         return tree
     if message := too_new(revision):
         raise InvalidFile([Problem(str(path), 0, "", message)])
-    return _without(tree, [value for _, value in _removed_settings(tree)])
+    return _without(tree, [value for _, value in _removed_settings(tree, path.parent)])
 
 
 def revision_warnings(tree: Tree, path: Path) -> list[Problem]:
@@ -57,18 +60,16 @@ def revision_warnings(tree: Tree, path: Path) -> list[Problem]:
             return [tree.problem((REVISION_KEY,), f"{message}. Check them, and delete this key", WARNING)]
         return [Problem(str(path), 0, "", message, WARNING)]
     if stored is not None:
-        for name, value in _removed_settings(_parsed(text, path, path.parent)):
+        for name, value in _removed_settings(_parsed(text, path), path.parent):
             if name not in ALWAYS or value.plain() not in (ALWAYS[name], [ALWAYS[name]]):  # a matrix has a list
                 message = f"this value was removed, and the file runs without it, {MAY_DIFFER}"
                 return [Problem(*value.mark, name, message, WARNING)]
     return []
 
 
-def _parsed(text: str, path: Path, folder: Path) -> Tree:
+def _parsed(text: str, path: Path) -> Tree:
     tree = parse(text, str(path))
-    if has_fields(text):
-        tree = map_paths(tree, partial(locate, finding=path))
-    return resolve_paths(tree, folder)
+    return map_paths(tree, partial(locate, finding=path)) if has_fields(text) else tree
 
 
 def _stored_revision(path: Path, text: str) -> int | None:
@@ -81,19 +82,19 @@ def _stored_revision(path: Path, text: str) -> int | None:
     return FIRST_REVISION if is_old_finding(text) else None
 
 
-def _removed_settings(file: Tree) -> Iterator[tuple[str, Tree]]:
+def _removed_settings(file: Tree, folder: Path) -> Iterator[tuple[str, Tree]]:
     """The name and the value of each, also behind the dotted keys of variants and of a matrix."""
     for key, value in _entries(file):
         name = key.rpartition(".")[2]
         is_removed = name in ALWAYS or (name == "routing" and value.value is None)
-        if is_removed and not _is_users_field(name, file):
+        if is_removed and not _is_users_field(name, file, folder):
             yield name, value
 
 
-def _is_users_field(name: str, file: Tree) -> bool:
+def _is_users_field(name: str, file: Tree, folder: Path) -> bool:
     """Whether a Python file that an experiment names declares this field. Reading must not execute it."""
     places = [value.value for _, value in _entries(file) if isinstance(value.value, str) and ".py:" in value.value]
-    sources = (text_in(place.rpartition(":")[0]) or "" for place in places)
+    sources = (text_in(str(folder / place.rpartition(":")[0])) or "" for place in places)
     return any(re.search(rf"(?m)^\s+{name}\s*:", source) for source in sources)
 
 

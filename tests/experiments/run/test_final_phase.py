@@ -16,7 +16,7 @@ from splitbrain.cluster.journal import Journal, NodeStarted, NodeStopped
 from splitbrain.cluster.sim.fabric import loop_of
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
-from splitbrain.experiments.define.spec.implied_defaults import read_experiment
+from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.checkers.one_client import is_of_one_client
 from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines

@@ -88,8 +88,8 @@ def test_replaced_settings_have_their_defaults(load):
 
 
 def test_null_stays_the_value_of_a_setting(load):
-    (plan,) = unfold(load("variant", "workload.register.routing", None), fabric="sim")
-    assert plan.workloads[0].settings["routing"] is None
+    (plan,) = unfold(load("variant", "workload.register.rate", None), fabric="sim")
+    assert plan.workloads[0].settings["rate"] is None
 
 
 def test_replicas_by_region_get_the_warning_too(load):

@@ -11,7 +11,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.code_digest import code_texts, named_files, syntax_of
 from splitbrain.experiments.define.plan.repeatable import is_repeatable
 from splitbrain.experiments.define.spec.finding_header import WIDTH, Header, header_of
-from splitbrain.experiments.define.spec.implied_defaults import read_experiment
+from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.run.fresh_runs import BY_HASHES, FreshRun, fresh_run, own_hash_seed
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.text.bad_request import BadRequest

@@ -17,9 +17,9 @@ from splitbrain.cluster.processes.private_folders import NODE_FOLDER
 from splitbrain.experiments.define.plan.real_servers import check_machine
 from splitbrain.experiments.define.spec import InvalidFile, fields
 from splitbrain.experiments.define.spec.finding_header import WIDTH, Header, header_of
-from splitbrain.experiments.define.spec.implied_defaults import read_experiment
 from splitbrain.experiments.define.spec.quantities import duration_ns
 from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.run.trial import plan_of, try_document
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
