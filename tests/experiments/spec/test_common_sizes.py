@@ -30,7 +30,11 @@ RING = {"name": "sizes", "cluster": {"nodes": 9}, "system": {"dynamo": {}}, "wor
 RAFT = RING | {"cluster": {"nodes": 3}, "system": {"raft": {}}}
 WEB = {
     "name": "sizes",
-    "services": {"web": {"web": {"timeout": "200ms"}}, "cache": {"cache": {}}, "db": {"database": {}}},
+    "services": {
+        "web": {"web": {"timeout": "200ms", "routing": {"probe_every": "200ms"}}},
+        "cache": {"cache": {}},
+        "db": {"database": {}},
+    },
     "workload": {"register": CLIENTS},
 }
 LOG = {
@@ -103,7 +107,7 @@ def test_resent_is_true_or_false():
 def test_the_calm_run_over_tcp_measures_its_row_and_is_no_cell(tmp_path):
     file = RAFT | only("no-fault", "packet-loss") | {"workload": {"register": {"rate": "5/s", "timeout": "200ms"}}}
     file["scenarios"]["packet-loss"] = {"chaos.0.loss.share": "0.0001%"}
-    splitbrain.run(file, store=tmp_path, set={"scenarios.packet-loss.resent": False})
+    splitbrain.run(file, store=tmp_path, sets={"scenarios.packet-loss.resent": False})
     group = splitbrain.run(file, store=tmp_path)
     assert [cell["scenario"] for cell in group.scenarios()] == ["no-fault", "packet-loss"]
     calm, loss, baseline = (Run(run.stored.plan, run.stored.summary) for run in group.runs)

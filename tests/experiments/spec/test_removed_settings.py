@@ -25,6 +25,7 @@ FILE = {
     "system": {"dynamo": {}},
     "workload": {"register": {"rate": "20/s"}},
     "duration": "1s",
+    "check": ["linearizable"],
 }
 FINDING = comments_of(Header(violation="linearizable"))
 OWN = """

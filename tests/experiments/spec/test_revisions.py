@@ -18,6 +18,7 @@ FILE = {
     "system": {"dynamo": {"like": "cassandra"}},
     "workload": {"register": {"rate": "20/s"}},
     "duration": "1s",
+    "check": ["linearizable"],
 }
 OLD_RUN = next(RELEASED.glob("4e8ac39/store/*-released-raft-*"))
 
