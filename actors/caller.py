@@ -2,7 +2,7 @@
 
 Clients and services share this code. Each slot has at most one open command, with a unique (process, serial).
 A `Router` chooses the servers, and a `CommandState` decides what follows a refusal or a reset. A caller without a
-router ignores both: that is how the callers of earlier defaults behave, and it leaves the choice to an order's steps.
+router ignores both. That leaves the choice to an order's steps, or to a class with a field `routing` of its own.
 """
 
 from bisect import bisect_right, insort

@@ -33,7 +33,7 @@ class Return(Event, frozen=True):
     outcome: Outcome
     value: Value = None  # the value read; for other operations the system's answer
     error: str | None = None  # a key of `splitbrain.actors.errors.ERRORS`, or a service's error
-    server: NodeId | None = None  # that answered; None if none did, and for the clients of releases up to 0.9.5
+    server: NodeId | None = None  # that answered; None if none did, or if the workload has no `Routing`
 
 
 OF_OPERATIONS = (Invoke, Return)

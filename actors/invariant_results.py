@@ -9,14 +9,12 @@ from functools import lru_cache, partial
 from sys import getrefcount
 from typing import Any, SupportsFloat
 
-from splitbrain.actors.remarks import remark
-
 INVARIANTS = ("check", "check_with_peers", "check_with_history", "grows")  # the methods of `Actor` that state them
 REFUSED = ("send", "send_unsaved", "set_timer", "cancel_timer")  # they decide which handlers run
 DISK_WRITES = ("save", "append", "append_unsynced", "sync", "cut", "snapshot")
 
 _running = ContextVar("invariant", default="")  # not per node, since an invariant can reach the nodes of its peers
-running_invariant = _running.get  # its name, if it is called strictly; else ""
+running_invariant = _running.get  # its name; "" if none is running
 
 
 class InvariantWrites(RuntimeError):
@@ -28,7 +26,7 @@ def refuse_in_invariant(call: str) -> None:
     if method := _running.get():
         raise InvariantWrites(
             f"`{method}` is an invariant, so it can't call `{call}`; "
-            "move that to a handler, or rename the method if it is no invariant (`defaults: 3` allows the call)"
+            "move that to a handler, or rename the method if it is no invariant"
         )
 
 
@@ -52,21 +50,21 @@ def protect(node: Any, *, but: Container[str]) -> None:
             setattr(node, name, protected(name, getattr(node, name)))
 
 
-def call_invariant(method: str, invariant: Callable[[], Any], *, is_strict: bool) -> Any:
-    """The result of the invariant of this name. If `is_strict`, it may raise InvariantWrites."""
-    token = _running.set(method if is_strict else "")
+def call_invariant(method: str, invariant: Callable[[], Any]) -> Any:
+    """The result of the invariant of this name. It may raise InvariantWrites."""
+    token = _running.set(method)
     try:
         return invariant()
     finally:
         _running.reset(token)
 
 
-def check_invariant(method: str, invariant: Callable[..., Any], *args: Any, is_strict: bool = True) -> None:
+def check_invariant(method: str, invariant: Callable[..., Any], *args: Any) -> None:
     """Call an invariant, and raise as `assert_holds` does.
 
-    If `is_strict`, also raise AssertionError if it builds or yields a list of problems, and InvariantWrites.
+    Also raise AssertionError if it builds or yields a list of problems, and InvariantWrites.
     """
-    token = _running.set(method if is_strict else "")
+    token = _running.set(method)
     try:
         if (result := invariant(*args)) is None or result is True:
             return
@@ -77,9 +75,7 @@ def check_invariant(method: str, invariant: Callable[..., Any], *args: Any, is_s
     assert_holds(result, method)
     unshared = object()
     is_built = getrefcount(result) == getrefcount(unshared)  # so it is no part of any state
-    if is_strict and is_built and (violation := _violation_in(result, method, invariant)):
-        # A note, because the violation's own text is part of the run's digest.
-        remark(f"the items that `{method}` returned count as problems; with `defaults: 3` they don't")
+    if is_built and (violation := _violation_in(result, method, invariant)):
         raise AssertionError(violation)
 
 

@@ -48,7 +48,7 @@ def begin_preload(client: Client, slot: Slot) -> bool:
 def report_unwritten(client: Client) -> None:
     """Report the preloaded keys that a pool has not tried to write, once it starts no more operations."""
     preload = client.settings.preload
-    if preload is None or not preload.skips_unwritten:
+    if preload is None:
         return
     if untried := range(*preload.written)[client._preload.attempts :]:
         client.node.emit(KeysUnwritten(client.settings.name, untried.start, untried.stop, untried.step))

@@ -63,7 +63,6 @@ class PreloadSettings(msgspec.Struct, frozen=True, kw_only=True):
     read_share: float  # of the workload's reads
     writers: int  # the most writes that are open at a time
     within_ns: int  # no write begins later than this after the start
-    skips_unwritten: bool = True  # whether the final reads leave out the keys that no pool has tried to write
 
     def redirected(self, call: Call, workload: Workload, rng: random.Random) -> Call:
         """A workload's call, or in place of some of its reads the read of a preloaded key."""

@@ -21,7 +21,7 @@ from types import CodeType, FunctionType
 from typing import Any, ClassVar
 
 from splitbrain.actors.caller import CONNECTION_HANDLERS, Slot
-from splitbrain.actors.flow import Busy, Failed, Flow, Named, Promise, Refused, Steps, first_of, shown
+from splitbrain.actors.flow import Failed, Flow, Named, Promise, Refused, Steps, first_of, shown
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import CallBegan, CallEnded, Retried
 from splitbrain.actors.invariant_results import refuse_in_invariant
@@ -35,7 +35,7 @@ from splitbrain.actors.service_caller import Asked, ServiceSettings
 from splitbrain.actors.service_engine import FlowFailed, Function, ServiceEngine, Worked, function_of
 from splitbrain.actors.unchanging import is_user_defined
 
-__all__ = ["Busy", "Failed", "Refused", "Service", "ServiceSettings"]
+__all__ = ["Failed", "Refused", "Service", "ServiceSettings"]
 
 
 class Service(Actor):

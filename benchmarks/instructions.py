@@ -32,7 +32,7 @@ chaos: [{at: 500ms, partition: {isolate: n1}, for: 300ms}]
 check: [linearizable]
 """
 
-# A sample of the many short runs of a table of failures. It is a matrix, since older releases have no `scenarios`.
+# A sample of the many short runs of a table of failures.
 SHORT_RUNS = """
 name: short-runs
 cluster: {regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}, transport: tcp}

@@ -21,7 +21,7 @@ def declares_effects(kind: type[Fault]) -> bool:
 
 def effects_of(kind: type[Fault]) -> tuple[Effect, ...]:
     """The effects that a fault declares, or else those that follow from what it declares for checkers."""
-    if isinstance(kind.effects, tuple | list):  # a fault written for a release may have a setting of that name
+    if isinstance(kind.effects, tuple | list):  # a user's fault may have a setting of that name
         return tuple(kind.effects)
     effects: list[Effect] = []
     if kind.delays_work:

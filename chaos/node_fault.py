@@ -18,13 +18,7 @@ class NodeFault(Fault, kw_only=True, frozen=True):
 
     def impairments(self) -> NodeImpairments:
         """How each of the nodes is impaired."""
-        if type(self).ailment is NodeFault.ailment:
-            raise NotImplementedError
-        return self.ailment()
-
-    def ailment(self) -> NodeImpairments:
-        """An alias of `impairments`, which faults written for release 0.1 override."""
-        return self.impairments()
+        raise NotImplementedError
 
     def detail(self) -> str:
         """A description of the fault, without its nodes."""

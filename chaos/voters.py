@@ -17,11 +17,6 @@ from splitbrain.cluster.control import Control
 OBSERVED = (MembersChanged, CommandDone, PlaceChanged)
 
 
-def watched(first_spares: Collection[NodeId] | None) -> tuple[type[Event], ...]:
-    """The events to watch. One more could wake a step earlier, so earlier defaults keep the two that they had."""
-    return (MembersChanged, CommandDone) if first_spares is None else OBSERVED
-
-
 class Voters:
     """The voters of all services: by the latest configuration of one that emits them, else by completed commands."""
 

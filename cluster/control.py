@@ -270,14 +270,6 @@ class Control(ABC):
         """How a node is impaired at present, by all faults together."""
         return combined(self._impairments.get(node, {}).values())
 
-    def ail(self, nodes: Iterable[NodeId], ailment: NodeImpairments) -> Heal:
-        """An alias of `impair`, for faults written for release 0.1."""
-        return self.impair(nodes, ailment)
-
-    def ailment(self, node: NodeId) -> NodeImpairments:
-        """An alias of `impairments`, for faults written for release 0.1."""
-        return self.impairments(node)
-
     def is_starting(self, node: NodeId) -> bool:
         """Whether a node is still starting: on Ray its process takes a while."""
         return False

@@ -24,8 +24,7 @@ from splitbrain.cluster.models.distributions import Distribution
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.cluster.models.nic import NicModel
 from splitbrain.cluster.order_steps import Handover, OrderStep
-from splitbrain.cluster.settings import TCP_TIMEOUT_NS, Transport
-from splitbrain.cluster.settings import HostLoss as HostLoss
+from splitbrain.cluster.settings import TCP_TIMEOUT_NS, HostLoss, Transport
 from splitbrain.cluster.steering import Turn
 from splitbrain.cluster.system_kinds import EMULATED, SystemKind, system_kind
 from splitbrain.cluster.topology import Topology
@@ -89,8 +88,6 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     checks_linearizable: bool = False  # whether the values of replies must be hashable
     log_patterns: tuple[str, ...] = ()  # regular expressions; a real server emits `Logged` for each line that matches
     early_sends: bool = True  # a send of a user's server does not wait for its handler's later writes
-    strict_invariants: bool = True  # a list that an invariant builds holds problems, and it may not send or set timers
-    awaits_restarts: bool = True  # after its end, the run waits for the real servers that are still restarting
 
     @property
     def has_containers(self) -> bool:
@@ -103,8 +100,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         return bool(self.actors) and issubclass(self.actors[0].kind, ProcessActor)
 
     @property
-    def has_released_clients(self) -> bool:
-        """Whether some clients behave like those of releases up to 0.9.5."""
+    def has_clients_without_routing(self) -> bool:
+        """Whether some workload has no `Routing`, as when its class has a field of its own with that name."""
         pools = (spec.settings for spec in self.actors if isinstance(spec.settings, ClientSettings))
         return any(routing_of(pool.workload) is None for pool in pools)
 
@@ -209,20 +206,17 @@ MAP_TASKS = "splitbrain.cluster.ray_fabric.tasks:map_tasks"
 RUNS_THAT_FIT = "splitbrain.cluster.ray_fabric.memory:runs_that_fit"
 RESERVE = "splitbrain.cluster.ray_fabric.reservation:reserve"
 WAITING_FOR_MACHINES = "waiting for machines that are in use or don't answer; see `ray status`"
-# Programs for earlier releases read these two tables, or replace their entries.
-FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}
-SESSIONS = {name: row.session for name, row in FABRIC_TABLE.items() if row.session}
 
 
 def load_fabric(name: str) -> Fabric:
     """The fabric of this name, imported now. Raises KeyError."""
-    fabric: Fabric = _imported(FABRICS.get(name) or FABRIC_TABLE[name].run)
+    fabric: Fabric = _imported(FABRIC_TABLE[name].run)
     return fabric
 
 
 def fabric_session(name: str, address: str | None) -> AbstractContextManager[None]:
     """Resources that several runs of a fabric can share, such as a Ray cluster. Raises FabricError if unavailable."""
-    if (shared := SESSIONS.get(name) or FABRIC_TABLE[name].session) is None:
+    if (shared := FABRIC_TABLE[name].session) is None:
         return nullcontext()
     session: AbstractContextManager[None] = _imported(shared)(address)
     return session

@@ -94,7 +94,7 @@ class RestartAwaited(Event, frozen=True):
 
 
 class CalmReached(Event, frozen=True):
-    """The run has ended, and no step has kept a real server from becoming ready since this time. Since defaults 7."""
+    """The run has ended, and no step has kept a real server from becoming ready since this time."""
 
     since_ns: int
 
@@ -143,11 +143,11 @@ class FaultInjected(Event, frozen=True):
     nodes: tuple[NodeId, ...]
     detail: str
     step: str = ""  # the step's name in the schedule, if it has one
-    links: tuple[Links, ...] | None = None  # those that it laid rules on; None: an earlier release recorded it
-    key: str = ""  # the step's key in the plan; "": an earlier release recorded it
-    is_on_disk_calls: bool = False  # whether `DiskCallAffected` shows its effect; never in earlier releases
-    began_ns: int | None = None  # when the injection began; None: it took no time, or an earlier release recorded it
-    actions: tuple[Action, ...] | None = None  # None: an earlier release recorded it
+    links: tuple[Links, ...] | None = None  # those that it laid rules on; None: the record lacks it
+    key: str = ""  # the step's key in the plan; "": the record lacks it
+    is_on_disk_calls: bool = False  # whether `DiskCallAffected` shows its effect
+    began_ns: int | None = None  # when the injection began; None: it took no time, or the record lacks it
+    actions: tuple[Action, ...] | None = None  # None: the record lacks it
     wording: Wording | None = None  # of a user's fault, whose class readers must not load
 
 
@@ -156,9 +156,9 @@ class FaultHealed(Event, frozen=True):
 
     number: int
     links: tuple[Links, ...] = ()  # those that it laid rules on after its injection
-    troubles: tuple[LinkTrouble, ...] = ()  # what its rules did to links; none in earlier releases
+    troubles: tuple[LinkTrouble, ...] = ()  # what its rules did to links; a record may lack them
     began_ns: int | None = None  # when the heal began; None as in `FaultInjected`
-    disk_actions: tuple[TimedAction, ...] = ()  # what it did to disks, also in its moves; none in earlier releases
+    disk_actions: tuple[TimedAction, ...] = ()  # what it did to disks, also in its moves; a record may lack them
 
 
 SkipCause: TypeAlias = Literal["limit", "target", "unseen", "chance", "other"]
@@ -173,7 +173,7 @@ class FaultSkipped(Event, frozen=True):
     reason: str
     error: bool = False  # it had no target, which the schedule doesn't allow
     key: str = ""  # the step's key in the plan; "" for the whole schedule
-    cause: SkipCause | None = None  # None: an earlier release recorded it
+    cause: SkipCause | None = None  # None: the record lacks it
 
 
 class CommandGiven(Event, frozen=True):
@@ -356,7 +356,7 @@ OUTSIDE_DIGEST: tuple[type[Event], ...] = (
     CalmReached,
     FirstFilesLost,
 )
-"""Events that only explain a run. Earlier releases lack them, so digests and flight records leave them out."""
+"""Events that only explain a run. Digests and flight records leave them out, so adding one changes neither."""
 _TAGS_OUTSIDE_DIGEST = [kind.__name__.encode() for kind in OUTSIDE_DIGEST]
 
 FABRIC_EVENTS: tuple[type[Event], ...] = (
@@ -501,7 +501,7 @@ class Journal:
         self.entries: list[Entry] = []
         self.holds_entries = path is None
         self.copy_to: Callable[[bytes], None] | None = None  # gets all that is flushed, whatever is kept
-        self.omits_servers = False  # whether `copy_to` gets `Return` as releases up to 0.9.5 had it, for their digests
+        self.omits_servers = False  # whether `copy_to` gets `Return` without its field `server`
         self.mirror: Callable[[bytes], None] | None = None  # gets what is appended to the file
         self.follow: Follow | None = None  # gets the kept entries, to avoid reading the file back
         self.pending: list[tuple[int, NodeId, Event]] = []  # always the same list: fast loops append to it directly
@@ -574,7 +574,7 @@ class Journal:
             self._is_muted = False
 
     def _for_digest(self, flushed: list[Written]) -> bytes:
-        """Encode entries without the events and fields that were added after a release, which would change digests."""
+        """Encode entries without the events and fields that are no part of a digest."""
         flushed = [entry for entry in flushed if type(entry[2]) not in OUTSIDE_DIGEST]
         entries = map(_without_server, flushed) if self.omits_servers else flushed
         may_have_links, self._may_have_links = self._may_have_links, False

@@ -1,7 +1,7 @@
 """The format of a journal on disk.
 
 A journal file is a stream of MessagePack values: a header, then lists of entries, one list a flush. Before each list is
-another header with the list's size and checksum, which earlier releases ignore. `journal_reader` reads it.
+another header with the list's size and checksum. `journal_reader` reads it.
 """
 
 import errno
@@ -19,7 +19,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     format: int = FORMAT
     host: str
     origin_ns: int  # this host's monotonic clock at the start of the run
-    next: bytes | None = None  # see NEXT; empty in the first header; None: an earlier release wrote it
+    next: bytes | None = None  # see NEXT; empty in the first header; None: the journal has no sizes and checksums
 
 
 NEXT = Struct(">II")

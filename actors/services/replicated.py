@@ -18,11 +18,11 @@ from typing import Any, ClassVar
 import msgspec
 
 from splitbrain.actors.caller import CONNECTION_HANDLERS, Slot
-from splitbrain.actors.errors import LOST as LOST
+from splitbrain.actors.errors import LOST
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.history import CallEnded
 from splitbrain.actors.inner_node import NO_TIMER_VALUES, InnerNode
-from splitbrain.actors.invariant_results import check_invariant, refuse_in_invariant, running_invariant
+from splitbrain.actors.invariant_results import check_invariant, refuse_in_invariant
 from splitbrain.actors.member_news import MemberNews
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Growing, Node, Stored, has_invariants, hook_of
@@ -355,7 +355,7 @@ class Replica(Actor):
         """Check Raft's invariants, and the service's while it runs here."""
         self.raft.check()
         if self.service is not None:
-            check_invariant("check", hook_of(self.service, "check"), is_strict=bool(running_invariant()))
+            check_invariant("check", hook_of(self.service, "check"))
 
     def grows(self) -> Mapping[Growing, int]:
         """Raft's monotonic values, and the service's per term, since each leader restarts the service."""

@@ -27,19 +27,11 @@ Check: TypeAlias = Callable[..., Any]
 class InvariantChecker:
     """Publishes an event for each broken invariant, and lets the run go on."""
 
-    def __init__(
-        self,
-        topology: Topology,
-        publish: Callable[[NodeId, Event], None],
-        *,
-        quick: bool = False,
-        is_strict: bool = True,
-    ) -> None:
+    def __init__(self, topology: Topology, publish: Callable[[NodeId, Event], None], *, quick: bool = False) -> None:
         """Args:
         quick: whether to use an actor's `quick_check`.
-        is_strict: as `Setup.strict_invariants`.
         """
-        self._quick, self._is_strict = quick, is_strict
+        self._quick = quick
         self._name = topology.name
         self._publish = publish
         self._reported: set[tuple[NodeId, str]] = set()
@@ -80,7 +72,6 @@ class InvariantChecker:
         check_with_peers: Callable[..., Any] = actor.check_with_peers
         grows: Callable[[], Mapping[Growing, int]] = hook_of(actor, "grows")
         before: Mapping[Growing, int] = {}
-        is_strict = self._is_strict
         # This runs after each handler, so it skips the empty methods of `Actor`.
         has_check, has_grows = type(actor).check is not Actor.check, type(actor).grows is not Actor.grows
         reads_peers = peers is not None and getattr(check_with_peers, "__func__", None) is not Actor.check_with_peers
@@ -89,10 +80,10 @@ class InvariantChecker:
             nonlocal before
             try:
                 if has_check:
-                    check_invariant("check", check, is_strict=is_strict)
+                    check_invariant("check", check)
                 if reads_peers:
-                    check_invariant("check_with_peers", check_with_peers, peers, is_strict=is_strict)
-                now = call_invariant("grows", grows, is_strict=is_strict) if has_grows else before
+                    check_invariant("check_with_peers", check_with_peers, peers)
+                now = call_invariant("grows", grows) if has_grows else before
             except Exception as error:  # a corrupt state may crash the checks themselves
                 self.report_error(node.id, error, args)
                 return None

@@ -27,9 +27,7 @@ class WithInvariants(SimLoop):
         super().__init__(setup, journal, director, watched=watched)
         self.checks_invariants = True
         is_compiled = isinstance(self, FastLoop) and self.quick_steps is not None
-        self._inspector = InvariantChecker(
-            setup.topology, self.publish, quick=is_compiled, is_strict=setup.strict_invariants
-        )
+        self._inspector = InvariantChecker(setup.topology, self.publish, quick=is_compiled)
         self._history_checker: HistoryChecker | None = None
         self._peers: dict[NodeId, dict[NodeId, Actor]] = {}  # server -> the running actors of its service
         for servers in setup.topology.services.values():
@@ -47,9 +45,7 @@ class WithInvariants(SimLoop):
             if type(node.actor).check_with_history is not Actor.check_with_history:
                 from splitbrain.cluster.sim.history_checker import HistoryChecker  # lazy: few systems need it
 
-                self._history_checker = self._history_checker or HistoryChecker(
-                    self._inspector.report_error, is_strict=self.setup.strict_invariants
-                )
+                self._history_checker = self._history_checker or HistoryChecker(self._inspector.report_error)
                 self._history_checker.attend(node)
             self._failing = None
 

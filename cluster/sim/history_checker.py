@@ -30,12 +30,11 @@ class Unsynced(NamedTuple):
 class HistoryChecker:
     """The history variables of all nodes of one run."""
 
-    def __init__(self, report: Callable[[NodeId, Exception, tuple[Any, ...]], None], *, is_strict: bool) -> None:
+    def __init__(self, report: Callable[[NodeId, Exception, tuple[Any, ...]], None]) -> None:
         """Args:
         report: called with the node, the error of a broken invariant, and the arguments of the handler before it.
-        is_strict: as `Setup.strict_invariants`.
         """
-        self._report, self._is_strict = report, is_strict
+        self._report = report
         self._history: dict[Any, Any] = {}
         self._unsynced: dict[NodeId, tuple[DrivenNode, deque[Unsynced]]] = {}
 
@@ -76,7 +75,7 @@ class HistoryChecker:
 
     def _check(self, node_id: NodeId, actor: Any, args: tuple[Any, ...]) -> None:
         try:
-            check_invariant("check_with_history", actor.check_with_history, self._history, is_strict=self._is_strict)
+            check_invariant("check_with_history", actor.check_with_history, self._history)
         except Exception as error:  # a corrupt state may crash the check itself
             self._report(node_id, error, args)
 

@@ -14,7 +14,6 @@ from splitbrain.cluster.engine.due import CALL, DELIVER, ORDER, SYNCED, TIMER, D
 from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_director_data
-from splitbrain.cluster.failures import Livelock as Livelock  # a released name of this module
 from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.sim.digest import BULK, Digest, NoDigest
 from splitbrain.cluster.sim.interrupts import Interrupts
@@ -76,7 +75,7 @@ class SimLoop(Loop):
         self.private: PrivateState | None = None  # if each server has its own copy of some state
         self.sample_state: Callable[[], None] | None = None  # called every BULK steps
         journal.copy_to = self.digest.add_events
-        journal.omits_servers = setup.has_released_clients
+        journal.omits_servers = setup.has_clients_without_routing
 
     def skip_digest(self) -> None:
         """Make no digest, which saves up to a seventh of the time. Call it before the run."""

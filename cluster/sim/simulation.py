@@ -216,7 +216,7 @@ class Simulator:
     def _await_restarts(self) -> None:
         """After the drain, let real servers go on until those that are still restarting are ready or late."""
         loop, director = self.loop, self._director
-        if loop.virtual_cluster is None or not loop.setup.awaits_restarts or self._is_past_restart_wait:
+        if loop.virtual_cluster is None or self._is_past_restart_wait:
             return
         self._is_past_restart_wait = True
         director.end_schedule()

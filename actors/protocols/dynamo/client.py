@@ -79,7 +79,7 @@ class ContextClient(SettlingClient):
         self.planned: dict[int, Call] = {}  # process -> the put that follows its read
 
     def restore(self, state: Mapping[str, Any]) -> None:
-        super().restore({"_stamps": {}, "_may_have_copy": [], **state})  # earlier releases lack them
+        super().restore({"_stamps": {}, "_may_have_copy": [], **state})  # a state in a stored run may lack them
 
     def next_call(self, slot: Slot) -> Call:
         """With `once`, each put comes from a new process, which reads the key first."""

@@ -161,7 +161,7 @@ class Dynamo(Drain, TimeLimited):
             full_repair.fail_on_ring_change(self)
 
     def restore(self, state: Any) -> None:
-        """A state from an earlier release lacks some parts, which stay as they are."""
+        """A state in a stored run may lack some parts, which stay as they are."""
         super().restore(self.state() | state)
 
     # the delay after a restart

@@ -27,7 +27,6 @@ from splitbrain.actors.member_news import NEWS_TIMER
 from splitbrain.actors.message import Event
 from splitbrain.actors.operator import ChangeMembers, CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.protocols.raft import first_leader, removal
-from splitbrain.actors.protocols.raft.base import names
 from splitbrain.actors.protocols.raft.clients import Clients
 from splitbrain.actors.protocols.raft.commands import Commands
 from splitbrain.actors.protocols.raft.drain import Drain
@@ -76,8 +75,6 @@ from splitbrain.actors.protocols.raft.replication import Replication
 from splitbrain.actors.protocols.raft.settings import ETCD_SETTINGS, RaftSettings
 from splitbrain.actors.protocols.raft.snapshots import Snapshots
 from splitbrain.actors.protocols.raft.transfer import Transfer
-
-__all__ = ["Raft", "names"]
 
 
 class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Drain, Clients):

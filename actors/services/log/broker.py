@@ -36,12 +36,12 @@ from splitbrain.actors.services.log.partition import Batch, Kind, Partition, Pro
 from splitbrain.actors.services.log.placement import placement
 from splitbrain.actors.services.log.removal import Cleaner
 from splitbrain.actors.services.log.replication import Disk, Fetch, Fetched, Kept, Saved, apply_saved, echoed_fields
-from splitbrain.actors.services.log.settings import DAY, BrokerSettings, replicas_of
+from splitbrain.actors.services.log.settings import BrokerSettings
 
 AT_ONCE = 1_000  # approximate number of records in one reply to a follower or a consumer
 ALL = -1  # `acks: all` on the wire
 
-__all__ = ["DAY", "Broker", "BrokerSettings", "Fetch", "Fetched", "Saved", "replicas_of"]
+__all__ = ["Broker", "BrokerSettings", "Fetch", "Fetched"]
 
 
 class Broker(Service):

@@ -13,15 +13,14 @@ import msgspec
 
 from splitbrain.actors.caller import NOBODY, Slot
 from splitbrain.actors.client import Client
-from splitbrain.actors.errors import LOST as LOST
-from splitbrain.actors.errors import outcome_of
+from splitbrain.actors.errors import LOST, outcome_of
 from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.history import Invoke
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.request import Command, Redirect, Reply, Request
 from splitbrain.actors.services.transactions.levels import Level
 from splitbrain.actors.services.transactions.micro_operations import Step as Step
-from splitbrain.actors.services.transactions.micro_operations import recorded as recorded
+from splitbrain.actors.services.transactions.micro_operations import recorded
 from splitbrain.actors.settings import MS, DurationNs, Most, Share
 from splitbrain.actors.workload import Call, Workload
 

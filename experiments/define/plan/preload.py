@@ -8,11 +8,9 @@ from collections.abc import Sequence
 
 from splitbrain.actors.preload import KeyNumbers, PreloadSettings
 from splitbrain.actors.workload import Workload, preload_of
-from splitbrain.experiments.define.defaults import is_on
 from splitbrain.experiments.define.plan.plan import Plan
 from splitbrain.experiments.define.spec.client_pools import pool_shares
 
-SKIPS_UNWRITTEN = "actors.preload:PreloadSettings.skips_unwritten"  # its row in `defaults.CHANGES`
 WRITERS = 50  # of a workload; half of the connections that PostgreSQL allows by default
 READ_SHARE = 0.5  # of a workload's reads; the others still test its recent writes
 
@@ -44,7 +42,6 @@ def preload_of_pool(plan: Plan, workloads: Sequence[Workload], index: int, *, re
         read_share=1.0 if all(map(_only_reads, sharing.values())) else READ_SHARE,
         writers=math.ceil(WRITERS / len(regions)),
         within_ns=plan.warm_up_ns,
-        skips_unwritten=is_on(SKIPS_UNWRITTEN, plan.revision),
     )
 
 

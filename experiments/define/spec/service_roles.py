@@ -8,15 +8,12 @@ from splitbrain.chaos.conditions import ON_LEADER
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.roles import ServiceRoles, meant_by_role
 from splitbrain.chaos.targets import is_bare_role
-from splitbrain.experiments.define.defaults import values_at
 from splitbrain.experiments.define.spec.condition_checks import conditions_in
 from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.parts import ChosenSystem, chosen, fault_of_step, placed, systems_of
 from splitbrain.experiments.define.spec.problem import Finding, Path
 from splitbrain.experiments.define.spec.real_checks import has_roles, is_real
-
-ROLES_OF = "chaos.controller:Controller.roles_of"  # its row in `defaults.CHANGES`
 
 
 def reports_roles(system: ChosenSystem) -> bool:
@@ -35,7 +32,7 @@ def service_roles(file: ExperimentFile) -> tuple[ServiceRoles, ...]:
 def roles_of(file: ExperimentFile) -> str:
     """The service among whose servers a role without `of` is resolved; "" for all servers."""
     match meant_by_role(service_roles(file)):
-        case [only] if only.can_fail_over and ROLES_OF not in values_at(file.defaults):
+        case [only] if only.can_fail_over:
             return only.name
     return ""
 

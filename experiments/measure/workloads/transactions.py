@@ -63,18 +63,14 @@ class _RandomTransactions(TransactionWorkload, frozen=True):
 class _WithFinalReads(_RandomTransactions, frozen=True):
     """Random transactions whose keys are few enough to read them all at the end."""
 
-    final_read: bool = True  # whether a final phase reads all keys that were in use, to find lost writes
-
     @property
     def _final_calls_are_steps(self) -> bool:
-        return self.final_read
+        return True
 
     def final_calls(self) -> Iterable[Call]:
-        return self._final_calls_after(0) if self.final_read else ()
+        return self._final_calls_after(0)
 
     def _final_calls_after(self, unique: int) -> Iterable[Call]:
-        if not self.final_read:
-            return self.final_calls()
         generations = unique // (self.keys * self.writes_per_key) + 1
         return transactions_reading((f"k{key}" for key in range(generations * self.keys)), self.longest)
 

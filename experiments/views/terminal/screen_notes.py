@@ -46,7 +46,6 @@ MOST_EXPECTED = 2  # failures that the file expects
 MOST_NOTES = 4
 MOST_REMARKS = 3  # several variants get one, since theirs mostly differ only in numbers
 MOST_NAMES = 4  # variants with the same result
-BY_ROUTES = ("stale_", "availability", "uptime", "downtime_ms")  # how the metrics begin that Dynamo's routes change
 
 
 def heading(title: str, verdict: str, cases: Iterable[Sequence[Run]], width: int, *, ok: bool) -> list[Text]:
@@ -235,10 +234,6 @@ def _remarks(run: Run) -> Iterator[str]:
 def _notes(run: Run) -> Iterator[str]:
     """A run's notes, and why a metric of its file has no value."""
     summary = run.summary
-    of_unmet = (metric.name for line in summary.expect if line.holds is False for metric in references(line.text))
-    avoids_silent = any(part.system.settings.get("avoid_silent") for part in run.plan.parts)
-    if any(name.startswith(BY_ROUTES) for name in of_unmet) and avoids_silent:
-        yield "if the expectations rely on Dynamo's routes before 0.12 (`avoid_silent`), add `defaults: 3`"
     yield from (short_lists(note) for note in summary.notes if note != clients_ran_out(summary.metrics))
     explained = {broken.because for broken in all_broken(summary)}
     named = (*named_metrics([run.plan]), *own_among(summary.no_value))
