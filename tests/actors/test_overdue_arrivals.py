@@ -3,7 +3,6 @@
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-from msgspec.structs import replace
 from support.fabrics.fake_node import FakeNode, tell
 from support.fabrics.scenario import client_pool
 
@@ -21,7 +20,7 @@ END_MS = 1000
 def started(**workload):
     settings = client_pool(Register(timeout_ns=200 * MS, **workload), stop_after_ns=END_MS * MS).settings
     node = FakeNode(3, servers=3, clients=1)
-    client = Client(node, replace(settings, catches_up=True))
+    client = Client(node, settings)
     client.start()
     return client, node
 

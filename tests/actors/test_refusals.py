@@ -280,17 +280,17 @@ def test_a_service_without_a_routing_ignores_refusals():
     assert {why for _, why in calls((100, None, "kill", SERVERS), routing=None)} == {None, "timed-out"}
 
 
-def all_killed(system, **keys):
-    kill = {"at": "500ms", "kill": {"nodes": "all"}, "max_affected": "all"}
+def all_killed(system, **settings):
+    kill = {"at": "500ms", "kill": {"nodes": "all", **settings}, "max_affected": "all"}
     workload = {"register": {"rate": "20/s", "timeout": "200ms"}}
     document = {"name": "kill", "system": system, "cluster": {"nodes": 3}, "workload": workload, "chaos": [kill]}
-    return plan_of(document | {"duration": "1500ms"} | keys)
+    return plan_of(document | {"duration": "1500ms"})
 
 
-@pytest.mark.parametrize(("defaults", "error"), [({}, "connection-refused"), ({"defaults": 2}, "timed-out")])
+@pytest.mark.parametrize(("refuses", "error"), [(True, "connection-refused"), (False, "timed-out")])
 @pytest.mark.parametrize("system", ["raft", "dynamo"])
-def test_a_kill_is_silent_with_earlier_defaults(system, defaults, error):
-    run = InMemoryRun(all_killed(system, **defaults))
+def test_a_kill_is_silent_unless_it_refuses(system, refuses, error):
+    run = InMemoryRun(all_killed(system, refuses=refuses))
     run.run()
     assert {one.error for one in run.recording().history if 600 * MS < one.invoke_ns < SECOND} == {error}
 

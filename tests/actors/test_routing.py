@@ -187,11 +187,6 @@ def test_a_session_that_changes_its_server_gets_a_new_process(workload):
     assert len(servers) < 50
 
 
-def test_the_clients_of_the_releases_follow_one_server():
-    file = document("own", keys=1, rate="3/s") | {"check": ["linearizable"], "defaults": 1}
-    assert not try_document(file).violated
-
-
 def test_overlapping_quorums_give_no_stale_read_of_a_register_with_siblings():
     file = document("dynamo", cluster=regions(), keys=2) | {"expect": ["stale_reads_share == 0"]}
     assert not try_document(file).violated

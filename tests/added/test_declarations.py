@@ -8,7 +8,6 @@ from support.command import splitbrain as called
 from support.fabrics.reseeded import RESEEDED
 
 import splitbrain
-from splitbrain.cluster.fabric import FABRICS, load_fabric
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.define.plan.repeatable import is_repeatable
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
@@ -197,11 +196,6 @@ def test_a_trait_that_would_be_ignored_is_reported(line):
     Path("own.py").write_text(f"{OWN}\nclass Wrong(Crash, frozen=True):\n    {line}\n")
     ((_, problem),) = problems_of(file_of(RAFT, "[{at: 1s, fault: own.py:Wrong, with: {nodes: n1}}]"))
     assert "write `loses_saved_data = True`" in problem
-
-
-def test_a_replaced_entry_of_the_released_table_of_fabrics_takes_effect(monkeypatch):
-    monkeypatch.setitem(FABRICS, "sim", RESEEDED.run)
-    assert load_fabric("sim") is load_fabric("reseeded")
 
 
 def test_crash_points_are_refused_for_a_system_that_supports_no_crash():

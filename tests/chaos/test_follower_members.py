@@ -7,9 +7,8 @@ from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.operator import ChangeMembers, CommandDone
 from splitbrain.actors.state.configuration import Configuration
-from splitbrain.chaos.controller import Behaviour
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.experiments.run.runner import behaviour_of
+from splitbrain.experiments.define.plan.actors import first_spares
 from splitbrain.experiments.run.trial import plan_of
 
 
@@ -17,8 +16,7 @@ def followers(*events, spares=(3, 4), word="follower", command=None):
     """The servers that a word hits with any seed, among five of which the first leads."""
     hit = set()
     for seed in range(40):
-        behaviour = Behaviour(first_voters=(0, 1, 2), first_spares=spares)
-        stage = Stage(step(crash(word), at=1), seed=seed, behaviour=behaviour).elect(0)
+        stage = Stage(step(crash(word), at=1), seed=seed, first_voters=(0, 1, 2), first_spares=spares).elect(0)
         if command is not None:
             stage.levers.numbered(command)
         for node, event in events:
@@ -30,10 +28,6 @@ def followers(*events, spares=(3, 4), word="follower", command=None):
 
 def test_a_spare_is_no_follower():
     assert followers() == followers(word="follower in us") == {1, 2}
-
-
-def test_up_to_defaults_8_it_may_be():
-    assert followers(spares=None) == {1, 2, 3, 4}
 
 
 def test_a_leader_with_only_spares_has_no_follower():
@@ -58,14 +52,13 @@ def test_the_servers_of_a_ring_join_and_leave_by_themselves():
 
 
 @pytest.mark.parametrize(
-    ("system", "defaults", "spares"),
+    ("system", "spares"),
     [
-        ({"raft": {"voters": 3, "learners": 1, "announce_members": False}}, 9, (4,)),
-        ({"dynamo": {"spares": 2}}, 9, (3, 4)),
-        ("raft", 9, ()),
-        ({"raft": {"voters": 3}}, 8, None),
+        ({"raft": {"voters": 3, "learners": 1, "announce_members": False}}, (4,)),
+        ({"dynamo": {"spares": 2}}, (3, 4)),
+        ("raft", ()),
     ],
 )
-def test_the_plan_has_the_first_spares(system, defaults, spares):
+def test_the_plan_has_the_first_spares(system, spares):
     file = {"name": "x", "cluster": {"nodes": 5}, "system": system, "workload": "register", "duration": "1s"}
-    assert behaviour_of(plan_of(file | {"defaults": defaults})).first_spares == spares
+    assert first_spares(plan_of(file)) == spares

@@ -43,9 +43,7 @@ def spans(written):
 def test_a_block_heals_when_a_single_fault_would_and_as_the_timeline_says(block):
     written = document(f"{{{RANDOM}, {block}}}")
     assert sorted(set(spans(written))) == spans(document(f"{{{RANDOM}, pause: n1}}"))
-    assert {end_ns for _, end_ns in spans(written | {"defaults": 6})} == {6 * SECOND}
-    for file in (written, written | {"defaults": 6}):
-        assert {(bar.start_ns, bar.end_ns) for bar in bars(plan_of(file))} == set(spans(file))
+    assert {(bar.start_ns, bar.end_ns) for bar in bars(plan_of(written))} == set(spans(written))
 
 
 def test_a_fault_in_such_a_block_keeps_its_own_end():
@@ -128,10 +126,9 @@ def test_a_hunt_takes_such_steps(tmp_path):
 
 
 @pytest.mark.parametrize("target", ["follower", "follower in us-east-1"])
-def test_follower_spares_a_leader_that_is_cut_off_and_is_otherwise_drawn_as_before(target):
+def test_follower_spares_a_leader_that_is_cut_off(target):
     steps = f"{{at: 1s, partition: {{isolate: leader}}}}, {{every: 100ms, start: 3s, for: 1ms, pause: {target}}}"
     written = document(steps, cluster={"regions": {"us-east-1": 5}})
-    (cut, *now), (_, *before) = ([fault.nodes for fault in recorded(written | {"defaults": n}).faults] for n in (7, 6))
-    assert cut in before
-    assert cut not in now
-    assert all(old in (new, cut) for new, old in zip(now, before, strict=True))
+    cut, *paused = (fault.nodes for fault in recorded(written).faults)
+    assert paused
+    assert cut not in paused

@@ -150,11 +150,10 @@ def test_the_next_server_waits_until_the_last_has_caught_up():
     assert committed[int(second_ms)][int(name[1]) - 1] >= max(committed[int(started_ms)].values())
 
 
-@pytest.mark.parametrize(("keys", "order"), [({}, ["n3", "n1", "n2"]), ({"defaults": 2}, ["n1", "n2", "n3"])])
-def test_servers_go_in_the_order_of_the_list(own, keys, order):
-    run = run_of(deploy(nodes=["n3", "n1..n3"]), **own("Slow"), **keys)
-    assert stopped(run) == order
-    assert bool(times_ms(run, NodeDraining)) == (not keys)
+def test_servers_go_in_the_order_of_the_list(own):
+    run = run_of(deploy(nodes=["n3", "n1..n3"]), **own("Slow"))
+    assert stopped(run) == ["n3", "n1", "n2"]
+    assert times_ms(run, NodeDraining)
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])

@@ -14,7 +14,6 @@ from splitbrain.actors.history import Invoke, Return
 from splitbrain.actors.load import Backlog
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.conditions import MalformedCondition, parse
-from splitbrain.chaos.controller import Behaviour
 from splitbrain.chaos.faults.failed_fsync import FailedFsync
 from splitbrain.chaos.faults.loss import Loss
 from splitbrain.chaos.faults.partition import Partition
@@ -123,7 +122,6 @@ def test_a_condition_that_never_holds_is_recorded_at_the_end(timeout_ns):
     steps = step(crash("n1"), when="term > 5", timeout_ns=timeout_ns), step(crash("n2"), when="term > 1", count=3)
     skipped = [(60, FaultSkipped("crash", 60 * SECOND, "never seen: term > 5", key="0", cause="unseen"))]
     assert Stage(*steps).elect(0, term=2).until(60).finish().told(FaultSkipped) == skipped
-    assert Stage(*steps, behaviour=Behaviour(records_unseen=False)).until(60).finish().told(FaultSkipped) == []
 
 
 def test_a_steady_state_that_a_short_run_never_reaches_is_recorded():

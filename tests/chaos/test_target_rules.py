@@ -137,9 +137,8 @@ def test_draws_avoid_the_other_words_while_servers_are_left(topology, words):
     assert {resolver(seed, topology=topology)(words) for seed in SEEDS} == {ALL}
 
 
-@pytest.mark.parametrize(("other", "draws_apart"), [("not leader", True), ("n1..n5", False)])
-def test_a_draw_avoids_nothing_beside_not_or_under_the_first_defaults(other, draws_apart):
-    assert {resolver(seed, draws_apart=draws_apart).apart([(other,), ("random",)])[1][0] for seed in SEEDS} == set(ALL)
+def test_a_draw_avoids_nothing_beside_not():
+    assert {resolver(seed).apart([("not leader",), ("random",)])[1][0] for seed in SEEDS} == set(ALL)
 
 
 @pytest.mark.parametrize(("words", "nodes"), [(("n1", "eu"), {0, 3, 4}), (("n1", "leader"), set())])

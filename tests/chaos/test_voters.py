@@ -5,6 +5,7 @@ from random import Random
 import pytest
 import yaml
 
+from splitbrain.chaos.voters import Voters
 from splitbrain.experiments.define.spec.idle_steps import idle_steps
 from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import controller_of
@@ -50,11 +51,10 @@ THREE = {"raft": {"voters": 3}}
         ("dynamo", REMOVE),
     ],
 )
-def test_a_learner_or_a_removed_server_counts_only_with_earlier_defaults(system, before):
+def test_a_learner_or_a_removed_server_does_not_count(system, before):
     file = document(f"[{before}, {LAST}]", 4, system)
     assert "last" in injected(file)
     assert not skip_warnings(file)
-    assert "last" not in injected(file | {"defaults": 5})
 
 
 def test_a_promoted_server_counts():
@@ -62,7 +62,7 @@ def test_a_promoted_server_counts():
     assert "last" not in injected(document(steps, 4, THREE))
 
 
-def test_counting_voters_only_adds_injections():
+def test_counting_voters_only_adds_injections(monkeypatch):
     gained = 0
     for seed in range(40):
         rng = Random(seed)
@@ -78,9 +78,12 @@ def test_counting_voters_only_adds_injections():
             for index in range(9)
         ]
         file = document(steps, nodes, {"raft": {"voters": voters, "learners": nodes - voters}}, duration="2s")
-        before, now = injected(file | {"defaults": 5}), injected(file)
-        assert before <= now, seed
-        gained += len(now - before)
+        with monkeypatch.context() as patch:
+            patch.setattr(Voters, "can_spare", lambda *_: False)
+            by_all_servers = injected(file)
+        by_both_counts = injected(file)
+        assert by_all_servers <= by_both_counts, seed
+        gained += len(by_both_counts - by_all_servers)
     assert gained
 
 

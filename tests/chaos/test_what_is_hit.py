@@ -10,7 +10,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.settings import SECOND, Unit
 from splitbrain.benchmarks.fault_effects import CASES
-from splitbrain.chaos.controller import Behaviour, Controller, Step
+from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.targets import TARGET_WORDS
 from splitbrain.cluster.journal import Journal
@@ -80,9 +80,9 @@ def setup():
 class Hit:
     """What the simulator has down, paused, impaired or on its links at any time of one fault. No protocol runs."""
 
-    def __init__(self, setup, name, settings, *, seed=1, **options):
+    def __init__(self, setup, name, settings, *, seed=1):
         step = Step(name, SETTINGS.get(name, {}) | settings, when="each Committed")
-        controller = Controller((step,), seed=seed, duration_ns=60 * SECOND, **options)
+        controller = Controller((step,), seed=seed, duration_ns=60 * SECOND)
         loop = SimLoop(setup, Journal(None, host="sim", origin_ns=0), controller)
         self.nodes, self.links, self.messages = set(), set(), {}
         loop.hand = self.messages.__setitem__
@@ -206,11 +206,9 @@ def test_groups_are_cut_off_from_each_other(setup, groups, clients, expected):
 
 
 @pytest.mark.parametrize("between", [[["n1"], ["n2"]], [["n2"], ["n1"]], [["n1"], ["n2"], ["n4"]]])
-@pytest.mark.parametrize(("defaults", "cut_off"), [(3, True), (4, False)])
-def test_the_clients_of_a_bystander_join_no_side(between, defaults, cut_off):
+def test_the_clients_of_a_bystander_join_no_side(between):
     document = {
         "name": "bystander",
-        "defaults": defaults,
         "cluster": {"regions": dict.fromkeys(["us-east-1", "eu-west-1", "ap-southeast-1", "sa-east-1"], 1)},
         "system": "raft",
         "workload": {"register": {"client_regions": ["ap-southeast-1", "ap-southeast-2"]}},  # both are nearest to n3
@@ -222,15 +220,10 @@ def test_the_clients_of_a_bystander_join_no_side(between, defaults, cut_off):
     fault = msgspec.convert(plan.chaos[0].settings, FAULTS["partition"])
     control = SimpleNamespace(topology=topology, lay=laid.extend)
     fault.inject(control, lambda names: tuple(int(name[1:]) - 1 for name in names), None)
-    assert [any(client in rule.sources for rule in laid) for client in topology.clients] == [cut_off] * 2
+    assert [any(client in rule.sources for rule in laid) for client in topology.clients] == [False, False]
 
 
 @pytest.mark.parametrize(("shape", "cut"), [({"between": [["random"]] * 4}, 12), ({"bridge": ["random"]}, 18)])
-def test_drawn_partitions_always_have_their_shape_but_for_old_defaults(setup, shape, cut):
-    def counts(**options):
-        return {
-            len(Hit(setup, "partition", {"isolate": None, **shape}, seed=seed, **options).links) for seed in range(20)
-        }
-
-    assert counts() == {cut}
-    assert min(counts(behaviour=Behaviour(draws_apart=False))) < cut
+def test_drawn_partitions_always_have_their_shape(setup, shape, cut):
+    hits = (Hit(setup, "partition", {"isolate": None, **shape}, seed=seed) for seed in range(20))
+    assert {len(hit.links) for hit in hits} == {cut}

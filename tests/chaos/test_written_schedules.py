@@ -120,12 +120,11 @@ def test_orders_may_hit_what_the_step_may_hit():
     assert servers_hit(RegionOutage(region=("n3",)), topology) == {2, 3}
 
 
-@pytest.mark.parametrize(("defaults", "in_region", "followers"), [(1, 1, {1, 2}), (2, 3, {2})])
-def test_old_defaults_keep_what_their_steps_hit(defaults, in_region, followers):
+def test_an_outage_hits_a_whole_region_and_two_draws_give_two_servers():
     steps = "{at: 500ms, for: 1ms, region_outage: {region: n1}}, "
     steps += "{every: 200ms, start: 2s, for: 1ms, pause: {nodes: [follower, follower]}}"
-    outage, *pauses = recorded(document(steps, cluster=REGIONS, defaults=defaults)).faults
-    assert (len(outage.nodes), {len(pause.nodes) for pause in pauses}) == (in_region, followers)
+    outage, *pauses = recorded(document(steps, cluster=REGIONS)).faults
+    assert (len(outage.nodes), {len(pause.nodes) for pause in pauses}) == (3, {2})
 
 
 IDLE = {

@@ -62,10 +62,6 @@ def test_a_high_share_lengthens_the_bursts():
     assert_bursts("bursty_loss: {nodes: n1, share: 80%, length: 1}", share=0.8, length=4)
 
 
-def test_earlier_defaults_keep_the_length_and_lose_less():
-    assert lost_share("bursty_loss: {nodes: n1, share: 80%, length: 1, keeps_share: false}") == 0.5
-
-
 def test_bursts_of_one_message_never_touch():
     assert_bursts("bursty_loss: {nodes: n1, share: 20%, length: 1}", share=0.2, length=1)
 

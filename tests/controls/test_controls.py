@@ -199,12 +199,10 @@ def test_a_store_that_does_nothing_never_passes_without_a_word(row, bug):
         assert trial.violated or next(clauses_of(trial.gaps), None)
 
 
-@pytest.mark.parametrize(
-    ("duration", "defaults", "is_unknown"), [("100ms", 3, False), ("1s", 3, True), ("1s", 2, False)]
-)
-def test_reads_that_miss_all_writes_are_unknown_unless_the_run_is_short_or_old(duration, defaults, is_unknown):
+@pytest.mark.parametrize(("duration", "is_unknown"), [("100ms", False), ("1s", True)])
+def test_reads_that_miss_all_writes_are_unknown_unless_the_run_is_short(duration, is_unknown):
     row = Row("register", stores.Registers, "linearizable", (), {"keys": 100_000, "rate": "100/s"})
-    trial = try_document(experiment(row, RIGHT) | {"duration": duration, "defaults": defaults}, 0, with_digest=False)
+    trial = try_document(experiment(row, RIGHT) | {"duration": duration}, 0, with_digest=False)
     assert ("fewer keys" in trial.unknown.get("linearizable", "")) is is_unknown
     assert bool(trial.unknown) is is_unknown
     assert "no read saw any write" in clauses_of(trial.gaps)

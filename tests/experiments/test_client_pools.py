@@ -28,12 +28,8 @@ def recorded(**keys):
     return run_in_memory(plan, controller_of(plan)).recording
 
 
-def reset_functions(workload, **keys):
-    return {
-        one.function
-        for one in recorded(workload=workload, chaos=KILL, **keys).history
-        if one.error == "connection-reset"
-    }
+def reset_functions(workload):
+    return {one.function for one in recorded(workload=workload, chaos=KILL).history if one.error == "connection-reset"}
 
 
 def own(folder, line, base="Workload"):
@@ -50,15 +46,13 @@ def calls(*reads):
     }
 
 
-@pytest.mark.parametrize(("defaults", "reset"), [(4, {"get", "put"}), (5, {"put"})])
-def test_a_get_of_dynamo_is_resent(defaults, reset):
-    assert reset_functions({"siblings": {"clients": 40, "keys": 500}}, defaults=defaults) == reset
+def test_a_get_of_dynamo_is_resent():
+    assert reset_functions({"siblings": {"clients": 40, "keys": 500}}) == {"put"}
 
 
-@pytest.mark.parametrize("defaults", [4, 5])
 @pytest.mark.parametrize("reads", [(), ("read",), ("get",), ("read", "get")])
-def test_a_reset_ends_just_the_functions_that_a_file_does_not_declare(reads, defaults):
-    assert reset_functions(calls(*reads), defaults=defaults) == {"read", "get", "write"} - {*reads}
+def test_a_reset_ends_just_the_functions_that_a_file_does_not_declare(reads):
+    assert reset_functions(calls(*reads)) == {"read", "get", "write"} - {*reads}
 
 
 @pytest.mark.parametrize("base", ["Workload", "Calls"])
@@ -90,4 +84,3 @@ def test_a_pause_of_clients_until_the_end_changes_no_due_time(final):
 
     calm, pause = due_ns(), [{"at": "1s", "pause": {"nodes": "clients"}}]
     assert due_ns(chaos=pause) == calm
-    assert due_ns(chaos=pause, defaults=4) == [time_ns for time_ns in calm if time_ns < SECOND] != calm

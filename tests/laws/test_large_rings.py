@@ -98,21 +98,19 @@ def test_the_failed_share_and_the_outage_are_of_the_keys_that_lost_their_quorum(
 
 
 @pytest.mark.parametrize(
-    ("servers", "settings", "defaults", "layout"),
+    ("servers", "settings", "layout"),
     [
-        (9, {}, 6, Layout(3, 64, 16)),
-        (10, {}, 5, Layout(3, 64, 16)),
-        (10, {"partitions": 64}, 6, Layout(3, 64, 16)),
-        (10, {}, 6, Layout(3, 160, 16, seats=(0, 9))),
-        (9, {"like": "cassandra"}, 6, Layout(3, 256, 256)),
-        (9, {"like": "cassandra", "tokens": 16}, 6, Layout(3, 256, 16)),
-        (9, {"like": "cassandra", "partitions": 64}, 6, Layout(3, 64, 256)),
-        (10, {"like": "cassandra"}, 5, Layout(3, 256, 256)),
-        (10, {"like": "cassandra"}, 6, Layout(3, 160, 16, seats=(0, 9))),
+        (9, {}, Layout(3, 64, 16)),
+        (10, {"partitions": 64}, Layout(3, 64, 16)),
+        (10, {}, Layout(3, 160, 16, seats=(0, 9))),
+        (9, {"like": "cassandra"}, Layout(3, 256, 256)),
+        (9, {"like": "cassandra", "tokens": 16}, Layout(3, 256, 16)),
+        (9, {"like": "cassandra", "partitions": 64}, Layout(3, 64, 256)),
+        (10, {"like": "cassandra"}, Layout(3, 160, 16, seats=(0, 9))),
     ],
 )
-def test_small_clusters_pinned_files_and_given_partitions_keep_equal_partitions(servers, settings, defaults, layout):
-    assert layout_of(plan_of(file(servers, settings, defaults=defaults))) == layout
+def test_small_clusters_and_given_partitions_keep_equal_partitions(servers, settings, layout):
+    assert layout_of(plan_of(file(servers, settings))) == layout
 
 
 def test_a_small_ring_that_changes_keeps_the_digest_of_release_90b72ae():

@@ -105,8 +105,8 @@ def test_services_use_only_members_too(system, tmp_path):
     assert answering(history(None, *chaos, services=services), 4) == {0}
 
 
-def test_with_earlier_defaults_clients_use_all_servers():
-    assert answering(history(SYSTEMS["dynamo"], defaults=6), 0) == set(range(6))
+def test_without_announcements_clients_use_all_servers():
+    assert answering(history({"dynamo": DYNAMO | {"announce_members": False}}), 0) == set(range(6))
 
 
 def test_late_news_changes_nothing():

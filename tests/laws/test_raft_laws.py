@@ -43,12 +43,9 @@ def test_clients_stay_away_from_a_cut_off_server_whose_errors_come_late():
         "duration": "12s",
         "chaos": [{"at": "1s", "partition": {"isolate": "n1"}}],
     }
-
-    def failures(defaults):
-        history = run(document | {"defaults": defaults}).recording.history
-        return sum(one.outcome != "ok" and one.invoke_ns > 4e9 for one in history)
-
-    assert failures(4) <= 5 < failures(3)  # one trial in each time-out and period of probes
+    history = run(document).recording.history
+    failures = sum(one.outcome != "ok" and one.invoke_ns > 4e9 for one in history)
+    assert failures <= 5  # one trial in each time-out and period of probes
 
 
 def has_leases_and_ticks(seed):

@@ -82,10 +82,6 @@ def test_the_progress_line_has_the_leader_of_each_service():
     assert leader_words(counter.progress(0)) == "leaders db2, none of lock"
 
 
-def test_earlier_defaults_take_a_role_from_any_service():
-    assert hits(AIM, "", defaults=3) != hits(AIM, " of db", defaults=3)
-
-
 @settings(max_examples=20)
 @given(stacks(REPLICATED | OTHER, REPLICATED | OTHER), st.sampled_from(["leader", "not primary", "follower of db"]))
 def test_only_an_ambiguous_role_gets_a_warning(stack, word):

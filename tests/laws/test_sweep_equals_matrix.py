@@ -79,11 +79,6 @@ def test_an_axis_that_the_scenarios_set_runs_with_a_warning(tmp_path):
     assert "this has no effect: the scenarios set it themselves" in [warning.message for warning in sweep.warnings]
 
 
-def test_earlier_defaults_keep_the_times_of_each_point(tmp_path):
-    file, _ = both_files(tmp_path, {"scenarios": KILL, "chaos": [], "defaults": 4}, {})
-    assert len({plan.duration_ns for plan in swept(file, {"workload.register.timeout": ["1s", "5s"]})}) == 2
-
-
 @pytest.mark.parametrize(("verdict", "code"), [("disagrees", 0), ("holds", 1)])
 def test_a_claim_decides_both_exit_codes(tmp_path, verdict, code):
     claim = {

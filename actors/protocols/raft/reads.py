@@ -205,8 +205,4 @@ class Reads(RaftBase):
         has all commits up to when it sent the last round of heartbeats that a quorum answered; a follower, up to when
         it requested the last read index that its leader confirmed.
         """
-        confirmed_ns = self.confirmed_ns
-        if self.role == "leader" and self.freshness is None:
-            is_known = self.log.term_at(self.commit) == self.term
-            confirmed_ns = self.sent_rounds.get(self.answered_round) if is_known else None
-        return confirmed_ns is not None and self.node.monotonic_ns() - confirmed_ns <= bound_ns
+        return self.confirmed_ns is not None and self.node.monotonic_ns() - self.confirmed_ns <= bound_ns

@@ -202,13 +202,12 @@ def test_nothing_is_flushed_during_a_sync_so_a_planned_stop_needs_another():
     assert log.sync_now()
 
 
-@pytest.mark.parametrize("resumes_syncs", [True, False])
-def test_a_save_before_the_start_stops_the_syncs_only_in_old_runs(resumes_syncs):
+def test_a_save_before_the_start_does_not_stop_the_syncs():
     """A restarting server saves first. Early in a run, the last sync that it then assumes is before time 0."""
     _, node = server()
-    log = CommitLog(node, 10 * SECOND, resumes_syncs=resumes_syncs)
+    log = CommitLog(node, 10 * SECOND)
     log.save(gossip=1)
     log.start()
     for _, note in node.sent(Durable):
         log.on_durable(note)
-    assert log.sync_now() == resumes_syncs
+    assert log.sync_now()

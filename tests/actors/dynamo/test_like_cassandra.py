@@ -223,17 +223,15 @@ def test_a_replica_drops_a_write_that_arrives_after_the_timeout(delay_ns, is_sto
 
 
 @pytest.mark.parametrize(
-    ("defaults", "settings", "failures"),
+    ("settings", "failures"),
     [
-        (4, {}, {"timed-out"}),
-        (5, {}, set()),
-        (6, {}, {"timed-out"}),
-        (6, {"forward_lww": False}, set()),
-        (6, {"like": "cassandra", "r": 2, "ask": "all"}, set()),
+        ({}, {"timed-out"}),
+        ({"forward_lww": False}, set()),
+        ({"like": "cassandra", "r": 2, "ask": "all"}, set()),
     ],
 )
-def test_which_lww_writes_are_forwarded_to_a_dead_owner(defaults, settings, failures):
-    chaos, more = [{"at": "0s", "for": "3s", "kill": {"nodes": "n1"}}], {"defaults": defaults, "cluster": {"nodes": 5}}
+def test_which_lww_writes_are_forwarded_to_a_dead_owner(settings, failures):
+    chaos, more = [{"at": "0s", "for": "3s", "kill": {"nodes": "n1"}}], {"cluster": {"nodes": 5}}
     history = recording(chaos, 3, workload={"timeout": "500ms"}, more=more, timestamps="server", **settings).history
     assert errors(history) - {"connection-refused"} == failures
 
@@ -297,12 +295,11 @@ def test_while_gossip_settles_a_server_is_up_for_its_peers_but_refuses_clients()
     assert len(changes_s(recording(chaos, 7, start_delay="1s", gossip_settle="8s"), "alive")) == 2
 
 
-@pytest.mark.parametrize(("defaults", "is_suspected"), [(4, True), (5, False)])
-def test_a_probe_from_before_a_planned_restart_makes_no_suspect_since_defaults_5(defaults, is_suspected):
+def test_a_probe_from_before_a_planned_restart_makes_no_suspect():
     chaos = [{"at": "1s", "rolling_restart": {"nodes": "all", "down": "3s", "pause": "1s"}}]
-    recorded = recording(chaos, 14, more={"defaults": defaults}, detector="swim")
+    recorded = recording(chaos, 14, detector="swim")
     changes = [seen.event for seen in recorded.events if isinstance(seen.event, HealthChanged)]
-    assert any(change.health == "suspect" and change.incarnation for change in changes) == is_suspected
+    assert not any(change.health == "suspect" and change.incarnation for change in changes)
 
 
 @pytest.mark.parametrize(

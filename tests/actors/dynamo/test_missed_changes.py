@@ -72,11 +72,11 @@ STORIES: dict[str, tuple[str, tuple[Line, ...], dict[str, Any]]] = {
 def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
     mutant, steps, settings = STORIES[story]
     mix = {"get": 0.3, "put": 0.35, "delete": 0.35}
-    # The stories are exact runs, which were found with the clients and the choice of replicas of the releases.
+    # The stories are exact runs, which were found with clients without a router, and without `avoid_silent`.
     asked = Siblings(clients=12, rate=100.0, keys=80, mix=mix, timeout_ns=SECOND, settle_ns=3 * SECOND, routing=None)
 
-    def found(kind: type[Actor], **released: bool) -> list[str]:
-        run = tell(*steps, kind=kind, workload=asked, servers=5, spares=1, seconds=18, **settings, **released)
+    def found(kind: type[Actor], **changes: bool) -> list[str]:
+        run = tell(*steps, kind=kind, workload=asked, servers=5, spares=1, seconds=18, **settings, **changes)
         return complaints(run, ("writes-kept", "deletes-final"))
 
     assert found(Dynamo) == found(Dynamo, avoid_silent=False) == []

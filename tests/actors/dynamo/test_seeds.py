@@ -22,7 +22,7 @@ from splitbrain.chaos.zoo.dynamo_members import TrustsOldRing
 from splitbrain.cluster.engine.tcp_transport import TcpTransport
 from splitbrain.experiments.measure.workloads.siblings import Siblings
 from splitbrain.experiments.run.in_memory import InMemoryRun
-from splitbrain.experiments.run.trial import plan_of, try_plan
+from splitbrain.experiments.run.trial import plan_of
 
 SEEDS = ("n1", "n2", "n3")
 CASSANDRA = {"like": "cassandra", "racks": 3}
@@ -37,7 +37,7 @@ def restarted(node_id=4, *, regions=("us",) * 12, **settings):
     return server, node
 
 
-def file(servers, settings, chaos, seconds, **keys):
+def file(servers, settings, chaos, seconds):
     return {
         "name": "seeds",
         "seed": 1,
@@ -47,7 +47,7 @@ def file(servers, settings, chaos, seconds, **keys):
         "duration": f"{seconds}s",
         "chaos": [step | {"max_affected": "all"} for step in chaos],
         "check": ["invariants"],
-    } | keys
+    }
 
 
 # who is asked
@@ -224,30 +224,3 @@ def test_after_any_commands_and_outages_a_large_ring_is_as_the_last_commands_say
     for seed in seeds:
         lines, settings, storm = drawn_run(seed, sizes=LARGE)
         assert list(disorders(lines, storm)) == [], (seed, lines, settings)
-
-
-# earlier runs
-
-RING_CHANGE = {"spares": 1, "join_after": "1s", "ring_delay": "300ms", "announce_members": False}
-OUTAGES = [
-    {"at": "500ms", "for": "7s", "kill": {"nodes": "n1"}},
-    {"at": "500ms", "for": "1s", "crash": {"nodes": ["n3", "n6"]}},
-    {"at": "2s", "for": "3s", "pause": {"nodes": "n5"}},
-    {"at": "3s", "for": "2s", "loss": {"nodes": "all", "share": "10%"}},
-]
-
-
-@pytest.mark.parametrize(
-    ("servers", "defaults", "settings", "digest"),
-    [
-        (9, 7, RING_CHANGE, "60675679c0fea75ea5e0106c6d5b16c6"),
-        (9, 7, CASSANDRA, "9d3396f5db6ad434c0dd134a7f74eebb"),
-        (12, 6, RING_CHANGE, "215dd16714043e302560da87115a69f1"),
-        (12, 6, RING_CHANGE | {"detector": "phi"}, "791c867c0b423af036bcccb74f091b28"),
-        (12, 6, RING_CHANGE | CASSANDRA, "c3cdf2faf27a8eb5949a4f71e7a21f8d"),
-        (30, 6, CASSANDRA, "b0c04f11d0a36bd50012773a1b8b8e31"),
-    ],
-)
-def test_small_clusters_and_earlier_defaults_keep_the_digests_of_release_ef2f991(servers, defaults, settings, digest):
-    plan = plan_of(file(servers, settings, OUTAGES, 10, defaults=defaults))
-    assert try_plan(plan, with_digest=True).digest == digest

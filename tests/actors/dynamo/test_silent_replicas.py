@@ -121,11 +121,9 @@ def test_reads_alone_move_away_from_a_silent_replica_and_back():
         ({"regions": {"us-east-1": 3, "us-east-2": 3}}, {"n": 6, "relay": True}, ["n1"]),
     ],
 )
-@pytest.mark.parametrize("defaults", [3, 4])
-def test_a_live_quorum_answers_since_defaults_4(cluster, settings, killed, defaults):
+def test_a_live_quorum_answers(cluster, settings, killed):
     document = {
         "name": "silent",
-        "defaults": defaults,
         "cluster": cluster,
         "system": {"dynamo": {"quorum": "strict", "detector": "phi", "timeout": "300ms", **settings}},
         "workload": {"register": {"rate": "60/s", "keys": 300}},
@@ -133,14 +131,12 @@ def test_a_live_quorum_answers_since_defaults_4(cluster, settings, killed, defau
         "chaos": [{"at": "500ms", "for": "3500ms", "kill": {"nodes": killed}}],
     }
     outcomes = {op.outcome for op in run(document).recording.history if 600 * MS < op.invoke_ns < 3500 * MS}
-    assert (outcomes == {"ok"}) == (defaults == 4)
+    assert outcomes == {"ok"}
 
 
-@pytest.mark.parametrize("defaults", [5, 6])
-def test_a_large_cluster_forwards_no_write_to_a_long_dead_owner_since_defaults_6(defaults):
+def test_a_large_cluster_forwards_no_write_to_a_long_dead_owner():
     document = {
         "name": "large",
-        "defaults": defaults,
         "cluster": {"nodes": 45},
         "system": {"dynamo": {"quorum": "strict", "detector": "none", "racks": 3}},
         "workload": {"register": {"rate": "60/s", "keys": 1000, "clients": 100}},
@@ -148,7 +144,7 @@ def test_a_large_cluster_forwards_no_write_to_a_long_dead_owner_since_defaults_6
         "chaos": [{"at": "500ms", "kill": {"nodes": "rack2"}}],
     }
     outcomes = {op.outcome for op in run(document).recording.history if 1500 * MS < op.invoke_ns < 3500 * MS}
-    assert (outcomes == {"ok"}) == (defaults == 6)
+    assert outcomes == {"ok"}
 
 
 @pytest.mark.parametrize("rate", [1, 3, 30])

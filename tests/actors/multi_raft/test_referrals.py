@@ -7,6 +7,7 @@ from tempfile import TemporaryDirectory
 import pytest
 
 from splitbrain.actors.caller import Caller
+from splitbrain.actors.protocols.multi_raft.router import Router
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.trial import plan_of
 
@@ -32,16 +33,21 @@ def run(fault, *, choose="auto", seed=1, settings=None, **keys):
     return summary
 
 
+def with_and_without_referrals(fault, **keys):
+    """The metrics of a run, and of the same run with servers that refer no client."""
+    referring = run(fault, **keys).metrics
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Router, "refer", lambda *_: None)
+        return referring, run(fault, **keys).metrics
+
+
 @pytest.mark.parametrize("choose", ["auto", "leader", "session"])
 @pytest.mark.parametrize("fault", [BRIDGE, {"partition": {"isolate": "n1"}}, {"partition": {"isolate": ["n1", "n2"]}}])
 def test_clients_that_reach_every_server_are_served_through_any_cut(fault, choose):
     assert run(fault, choose=choose).metrics["availability"] == 1
 
 
-def test_earlier_defaults_and_forwarding_keep_the_command_at_the_server():
-    earlier = run(BRIDGE, defaults=7)
-    assert earlier.digest == run(BRIDGE, settings={"refer_clients": False}).digest
-    assert earlier.metrics["availability"] < 0.9
+def test_forwarding_keeps_the_command_at_the_server():
     assert run(BRIDGE, settings={"forward": True}).metrics["availability"] < 0.9
 
 
@@ -49,7 +55,7 @@ def test_earlier_defaults_and_forwarding_keep_the_command_at_the_server():
 @pytest.mark.parametrize("servers", [["n1"], ["n1", "n2"]])
 def test_dead_servers_cost_no_more_answers_than_without_referrals(fault, servers):
     step = {fault: servers, "for": "1s"}
-    referring, waiting = (run(step, settings={"refer_clients": on}, warm_up="1s").metrics for on in (True, False))
+    referring, waiting = with_and_without_referrals(step, warm_up="1s")
     assert referring["availability"] >= waiting["availability"] - 0.01
 
 
@@ -57,7 +63,7 @@ def test_a_paused_leader_that_wakes_up_deposed_fails_no_more_commands_for_its_co
     workload = {"register": {"rate": "100/s", "keys": 100, "timeout": "2s"}}
     keys = {"workload": workload, "warm_up": "1s", "duration": "3500ms"}
     step = {"pause": ["n1", "n2"], "for": "1500ms"}
-    referring, waiting = (run(step, settings={"refer_clients": on}, **keys).metrics for on in (True, False))
+    referring, waiting = with_and_without_referrals(step, **keys)
     assert referring["availability"] >= waiting["availability"]
 
 

@@ -269,12 +269,11 @@ def test_during_a_transfer_a_leader_drops_writes_and_tells_only_its_own_clients(
     assert (server.log.last_index, server.accepted) == (last_index, {})
 
 
-@pytest.mark.parametrize(("etcd_transfers", "ticks"), [(True, 10), (False, 20)])
-def test_a_transfer_lasts_the_shortest_election_timeout(etcd_transfers, ticks):
+def test_a_transfer_lasts_the_shortest_election_timeout():
     timers = {"election_timeout_ns": (SECOND, 2 * SECOND), "heartbeat_ns": 100 * MS}
-    server, _ = leading(etcd_transfers=etcd_transfers, **ETCD, **timers)
+    server, _ = leading(**ETCD, **timers)
     tell(server, CLIENT, TransferLeadership(2))
-    assert server.ticks_left["transfer"] == ticks
+    assert server.ticks_left["transfer"] == 10
 
 
 def test_a_commit_frees_its_bytes():

@@ -14,7 +14,7 @@ BOUNDED = {"election_timeout": "200ms..400ms", "heartbeat": "50ms", "reads": "st
 ETCD = {"forward": True, "parallel_write": True, "check_quorum": "shortest"}
 
 
-def without_quorum(system, survivor, at_ms, **keys):
+def without_quorum(system, survivor, at_ms):
     """An experiment in which n1 leads until all servers but one are killed."""
     killed = sorted({"n1", "n2", "n3"} - {survivor})
     return {
@@ -24,14 +24,13 @@ def without_quorum(system, survivor, at_ms, **keys):
         "workload": {"register": {"rate": "100/s", "keys": 2, "timeout": "200ms", "routing": {"choose": "spread"}}},
         "duration": "4s",
         "chaos": [{"at": f"{at_ms}ms", "kill": {"nodes": killed}, "max_affected": "all"}],
-        **keys,
     }
 
 
-def answered_for_ms(settings, survivor, at_ms, **keys):
+def answered_for_ms(settings, survivor, at_ms):
     """How long after the loss of the quorum the last answered read began."""
     system = {"raft": BOUNDED | {"first_leader": "n1"} | settings}
-    history = run(without_quorum(system, survivor, at_ms, **keys)).recording.history
+    history = run(without_quorum(system, survivor, at_ms)).recording.history
     reads = [one for one in history if one.function == "read" and one.outcome == "ok" and one.return_ns < 4 * SECOND]
     return max(one.invoke_ns for one in reads) // MS - at_ms
 
@@ -42,10 +41,6 @@ def answered_for_ms(settings, survivor, at_ms, **keys):
 def test_reads_outlast_the_quorum_by_the_bound_less_two_heartbeats(settings, survivor, at_ms):
     """The lower limit allows another 100 ms for the gaps between reads."""
     assert 1000 - 2 * 50 - 100 <= answered_for_ms(settings, survivor, at_ms) <= 1000
-
-
-def test_under_earlier_defaults_only_reads_renew_the_bound():
-    assert min(answered_for_ms({}, "n3", at_ms, defaults=4) for at_ms in (1510, 1830, 2170)) < 500
 
 
 def test_the_compiled_handlers_give_the_same_run(monkeypatch):

@@ -41,10 +41,9 @@ def test_a_stalled_disk_deposes_only_a_leader(tmp_path, stalled, elections):
     assert metrics_under([{"slow_fsync": {"nodes": stalled, "time": "2s"}}], tmp_path)["elections"] == elections
 
 
-@pytest.mark.parametrize(("keys", "settings"), [({"defaults": 2}, {}), ({}, {"like_etcd": False})])
-def test_without_like_etcd_a_leader_with_a_stalled_disk_stays(tmp_path, keys, settings):
+def test_without_like_etcd_a_leader_with_a_stalled_disk_stays(tmp_path):
     stall = {"slow_fsync": {"nodes": "leader", "time": "2s"}}
-    assert metrics_under([stall], tmp_path, keys=keys, **settings)["elections"] == 1
+    assert metrics_under([stall], tmp_path, like_etcd=False)["elections"] == 1
 
 
 def test_nobody_campaigns_while_all_disks_stall(tmp_path):
@@ -89,19 +88,14 @@ def test_a_rolling_restart_loses_no_write(tmp_path):
     assert metrics["availability"] == 1
 
 
-@pytest.mark.parametrize("defaults", [3, 4])
 @pytest.mark.parametrize(
     ("heartbeat", "restarts"), [("200ms", []), ("50ms", [{"at": "2s", "restart": {"nodes": "n2", "down": "10ms"}}])]
 )
-def test_neither_coarse_ticks_nor_a_restart_let_a_server_campaign_during_a_lease(
-    tmp_path, defaults, heartbeat, restarts
-):
+def test_neither_coarse_ticks_nor_a_restart_let_a_server_campaign_during_a_lease(tmp_path, heartbeat, restarts):
     """The lease rests on n2 alone, and n3 would vote for it at once. An invariant compares leases and leaders."""
     cuts = [{"at": at, "partition": {"between": ["n1", peer]}} for at, peer in (("1s", "n3"), ("2s", "n2"))]
     settings = {"reads": "lease", "first_leader": "n1", "heartbeat": heartbeat, "election_timeout": "500ms..590ms"}
-    assert (
-        metrics_under([], tmp_path, keys={"chaos": cuts + restarts, "defaults": defaults}, **settings)["elections"] > 1
-    )
+    assert metrics_under([], tmp_path, keys={"chaos": cuts + restarts}, **settings)["elections"] > 1
 
 
 @pytest.mark.parametrize(("heartbeat_ms", "ticks"), [(10, {15, 16, 17}), (50, {3, 4}), (140, {2, 3})])

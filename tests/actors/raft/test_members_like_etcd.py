@@ -6,14 +6,12 @@ from support.raft.etcd_cases import (
     MODEL,
     assert_change_ends_as_listed,
     assert_failed_transfer_drops_writes_for_a_second,
-    during_failed_transfer,
     reads_failed_by_new_leaders,
     recorded,
     step,
 )
 
 from splitbrain.actors.events.logs import MembersChanged
-from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.recording import of_kinds
 
 
@@ -63,8 +61,3 @@ def test_reads_wait_for_the_first_leader_of_a_restarted_server(tmp_path):
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_a_transfer_to_a_dead_server_drops_writes_for_a_second(tmp_path, seed):
     assert_failed_transfer_drops_writes_for_a_second(MODEL, tmp_path, seed)
-
-
-def test_up_to_defaults_8_a_failed_transfer_holds_writes_for_two_seconds(tmp_path):
-    _, writes = during_failed_transfer(MODEL, tmp_path, defaults=8)
-    assert min(one.ended_ns for one in writes) > 9.9 * SECOND

@@ -99,10 +99,9 @@ def test_late_answers_do_not_shorten_the_bound():
     assert server.confirmed_ns == 9
 
 
-@pytest.mark.parametrize("renews", [True, False])
 @pytest.mark.parametrize(("age_ns", "is_fresh"), [(SECOND, True), (SECOND + 1, False)])
-def test_a_leader_is_as_fresh_as_the_sending_of_its_last_answered_round(renews, age_ns, is_fresh):
-    server, node = leading(renew_staleness=renews, **BOUNDED)
+def test_a_leader_is_as_fresh_as_the_sending_of_its_last_answered_round(age_ns, is_fresh):
+    server, node = leading(**BOUNDED)
     for _ in range(2):
         node.fire(server, "heartbeat")
     tell(server, 1, Appended(2, 2, round=2))
@@ -110,8 +109,8 @@ def test_a_leader_is_as_fresh_as_the_sending_of_its_last_answered_round(renews, 
     assert server.is_fresh(SECOND) == is_fresh
 
 
-def test_without_renewals_a_leader_is_not_fresh_before_its_first_commit_either():
-    server, _ = elected(renew_staleness=False, **BOUNDED)
+def test_a_leader_is_not_fresh_before_its_first_commit():
+    server, _ = elected(**BOUNDED)
     tell(server, 1, Appended(2, 1, round=1))
     assert not server.is_fresh(SECOND)
 
@@ -123,8 +122,8 @@ def test_a_follower_stays_fresh_when_it_is_elected():
     assert server.is_fresh(SECOND)
 
 
-def test_without_renewals_a_read_index_makes_a_follower_fresh_as_of_its_request():
-    server, node = following(renew_staleness=False, **BOUNDED)
+def test_a_read_index_makes_a_follower_fresh_as_of_its_request():
+    server, node = following(**BOUNDED)
     node.clock_ns = 5
     request(server, "read")
     node.clock_ns = 9

@@ -14,7 +14,7 @@ ETCD = {"pre_vote": True, "check_quorum": "shortest", "forward": True, "parallel
 REMOVAL = {"at": "500ms", "remove_node": {"nodes": "n4"}}
 
 
-def recorded(settings, *chaos, **keys):
+def recorded(settings, *chaos):
     trial = run(
         {
             "name": "removal",
@@ -24,7 +24,6 @@ def recorded(settings, *chaos, **keys):
             "duration": "3s",
             "chaos": list(chaos),
             "check": ["invariants", "raft-safety" if settings.get("reads") == "stale" else "linearizable"],
-            **keys,
         }
     )
     assert not trial.violated
@@ -67,8 +66,8 @@ def test_a_server_that_has_rejoined_answers_again():
     assert answering(recorded(ETCD, REMOVAL | {"for": "1s"}), 2 * SECOND) == {0, 1, 2, 3}
 
 
-def test_earlier_defaults_send_no_notice():
-    assert None in answering(recorded(ETCD, REMOVAL, defaults=3))
+def test_without_notices_the_clients_of_a_removed_server_lose_operations():
+    assert None in answering(recorded(ETCD | {"removal_notices": False, "announce_members": False}, REMOVAL))
 
 
 @pytest.mark.parametrize(("notices", "disrupts"), [("auto", True), (True, False)])

@@ -53,6 +53,6 @@ def test_the_model_of_etcd_and_its_notices_need_all_of_its_settings(change):
     assert settings.is_like_etcd == settings.sends_removal_notices == (not change)
 
 
-@pytest.mark.parametrize("change", [{}, {"reads": "follower"}, {"staleness_ns": None}, {"renew_staleness": False}])
+@pytest.mark.parametrize("change", [{}, {"reads": "follower"}, {"staleness_ns": None}])
 def test_only_bounded_stale_reads_are_renewed(change):
     assert RaftSettings(**{"reads": "stale", "staleness_ns": SECOND} | change).renews_staleness == (not change)

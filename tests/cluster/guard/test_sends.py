@@ -164,8 +164,8 @@ def test_a_value_of_the_wrong_shape_gets_a_verdict(tmp_path, workload, check, va
     ],
 )
 @pytest.mark.filterwarnings("ignore:coroutine")
-def test_earlier_defaults_check_nothing(tmp_path, statement, handler):
-    assert run(tmp_path, statement, handler, defaults=2).ok
+def test_without_strict_sends_nothing_is_checked(tmp_path, statement, handler):
+    assert run(tmp_path, statement, handler, cluster={"nodes": 1, "strict_sends": False}).ok
 
 
 @pytest.mark.parametrize("value", ["2**70", "(1, 2**70)"])

@@ -215,9 +215,8 @@ def test_invariants_see_the_copy_of_each_peer(tmp_path):
     assert (first.violated, again.violated) == (set(), {"invariants"})
 
 
-@pytest.mark.parametrize("changes", [{"defaults": 2}, {"cluster": {"nodes": 3, "private_state": []}}])
-def test_a_file_can_keep_the_state_shared(changes, tmp_path):
-    first, again = both_runs(document(tmp_path, "self.inherited") | changes)
+def test_a_file_can_keep_the_state_shared(tmp_path):
+    first, again = both_runs(document(tmp_path, "self.inherited") | {"cluster": {"nodes": 3, "private_state": []}})
     assert first.shared
     assert again is None
 

@@ -118,7 +118,6 @@ def test_no_operation_waits_for_a_client_even_if_nothing_is_answered(steps: list
 @pytest.mark.parametrize(
     ("written", "clients"),
     [
-        (document({"rate": "100/s"}, defaults=1), 10),
         (document({"rate": "100/s"}, order=[]), 10),
         (document({"rate": "1/h"}), 10),
         (document({"rate": "1000000/s"}), 100_000),

@@ -27,7 +27,7 @@ LEAST_SAMPLES = 9  # of a median
 def draw_experiment(rng, *, has_faults, avoid_silent, rate=30, sizes=SMALL):
     """An oracle, and its experiment without a schedule. `avoid_silent=False` takes that correction out."""
     layout = draw_layout(rng, sizes)
-    given = {"avoid_silent": avoid_silent, "ask_seeds": True}
+    given = {"avoid_silent": avoid_silent}
     if sizes != SMALL:
         given["n"] = rng.choice([2, 3, 3])  # the oracle tries all sets of owners
     settings = draw_settings(rng, DynamoSettings, layout, given=given)

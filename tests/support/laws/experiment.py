@@ -14,7 +14,7 @@ from splitbrain.experiments.run.trial import plan_of, try_plan
 
 def draw_clients(rng, layout, timeout_ns, *, rate=30):
     """The keys that all workloads share, and their `Routing` and `Retry`. Without a rate, the loop is closed."""
-    routing = draw_settings(rng, Routing, layout, given={"heeds_late_errors": False})  # a fault of defaults 3
+    routing = draw_settings(rng, Routing, layout)
     retry = draw_settings(rng, Retry, layout, given={"after_ns": timeout_ns // rng.choice([2, 4])})
     keys = {"rate": f"{rate}/s"} if rate else {"clients": len(layout.users)}
     keys |= {

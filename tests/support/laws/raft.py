@@ -35,7 +35,6 @@ def draw_raft(rng, layout, **fixed):
     """Settings whose election time-outs are well above a round, as the manual demands."""
     shortest_ms = max(150, 4 * round_ns(layout) // MS) * rng.choice([1, 2])
     given = {
-        "strict_etcd": True,  # false only keeps the faults of earlier defaults, which break the laws
         "election_timeout_ns": (shortest_ms * MS, int(shortest_ms * rng.choice([1.25, 2, 2])) * MS),
         "heartbeat_ns": lambda rng, _: rng.choice([None, int(shortest_ms * rng.choice([0.1, 0.1, 0.4, 0.6])) * MS]),
     }
@@ -141,7 +140,7 @@ def bounded_staleness(seed):
     def staleness_ns(rng, drawn):
         return int(drawn["election_timeout_ns"][1] * rng.choice([0.3, 1, 2]))
 
-    cluster, document = draw_safety_experiment(seed, reads="stale", staleness_ns=staleness_ns, renew_staleness=True)
+    cluster, document = draw_safety_experiment(seed, reads="stale", staleness_ns=staleness_ns)
     slowest_ppm = min([0, *(step["clock_drift"]["ppm"] for step in document["chaos"] if "clock_drift" in step)])
     within_ns = ceil(cluster.settings.staleness_ns / (1 + slowest_ppm / 1e6))
     document["check"] = [{"staleness": {"within": time_text(within_ns)}}]

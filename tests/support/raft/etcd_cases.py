@@ -6,7 +6,6 @@ import splitbrain
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.define.defaults import CURRENT
 
 MODEL = {"raft": {"like": "etcd", "voters": 3}}
 REAL = {"etcd": {"clock": "virtual", "voters": 3}}
@@ -58,7 +57,7 @@ CHANGES = {
 }
 
 
-def recorded(system, chaos, store, *, rate="10/s", seed=1, defaults=CURRENT):
+def recorded(system, chaos, store, *, rate="10/s", seed=1):
     """A run of four servers, in which n1 leads from 3 s on."""
     experiment = {
         "name": "etcd-case",
@@ -66,7 +65,6 @@ def recorded(system, chaos, store, *, rate="10/s", seed=1, defaults=CURRENT):
         "system": system,
         "workload": {"register": {"rate": rate, "timeout": "2s"}},
         "seed": seed,
-        "defaults": defaults,
         "duration": "18s",
         "chaos": [{"at": "3s", "transfer": {"to": "n1"}}, *chaos],
         "check": ["linearizable"],
