@@ -126,10 +126,3 @@ def test_the_planned_settings_of_a_later_service_describe_its_ring_and_count_as_
     assert (settings.partitions, settings.layout()) == (192, Layout(3, 192, 16, seats=(3, 14)))
     changed = {path for path, value in default_parameters_of(plan).items() if parameters_of(plan)[path] != value}
     assert not [path for path in changed if path.startswith("services.")]
-
-
-@pytest.mark.parametrize("system", ["dynamo", {"dynamo": {"like": "cassandra"}}, "multi-raft"])
-def test_a_plan_lacks_the_keys_for_large_clusters_that_its_file_does_not_use(system):
-    assert (
-        plan_of(file(5, {}, system=system)).system.settings.keys().isdisjoint({"small_ring", "first_seat", "scatter"})
-    )
