@@ -35,7 +35,7 @@ def servers_hit(fault: Fault, topology: Topology) -> frozenset[NodeId]:
     """The servers that a fault may hit: those of its targets other than `peers`, or all if it has none."""
     if isinstance(fault, Partition):
         return _selected(fault.isolate or (), topology)
-    if isinstance(fault, RegionCut) or (isinstance(fault, RegionOutage) and fault.whole):
+    if isinstance(fault, RegionCut | RegionOutage):
         return frozenset(region_mates(_selected(fault.region, topology), topology))
     return _selected((word for field, word in targets_in(fault) if field != "peers"), topology)
 
