@@ -42,12 +42,17 @@ def test_a_start_that_sends_first_gets_no_proof_against_crashes(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("kind", "defaults", "is_ok"),
-    [("WritesFirst", 4, True), ("AnswersFirst", 4, False), ("SpawnsWrite", 4, False), ("AnswersFirst", 3, True)],
+    ("kind", "early_sends", "is_ok"),
+    [
+        ("WritesFirst", True, True),
+        ("AnswersFirst", True, False),
+        ("SpawnsWrite", True, False),
+        ("AnswersFirst", False, True),
+    ],
 )
-def test_a_crash_point_falls_between_the_answer_and_the_write(tmp_path, kind, defaults, is_ok):
-    path = store(tmp_path, getattr(late_writes, kind), f"crash_points: all\ndefaults: {defaults}\n")
-    assert splitbrain.run(path, store=tmp_path).ok == is_ok
+def test_a_crash_point_falls_between_the_answer_and_the_write(tmp_path, kind, early_sends, is_ok):
+    path = store(tmp_path, getattr(late_writes, kind), "crash_points: all\n")
+    assert splitbrain.run(path, store=tmp_path, sets={"cluster.early_sends": early_sends}).ok == is_ok
 
 
 def test_the_orders_of_a_hunt_stall_the_disk(tmp_path):

@@ -78,9 +78,8 @@ def test_a_failed_write_comes_again_after_the_others():
     assert (writes.start(0), writes.start(1), writes.queued) == ("k3", "k1", [])
 
 
-def test_only_a_file_that_preloads_gets_the_setting_and_a_final_phase_in_its_plan():
-    plain = plan_of(document({"register": {"preload": 0}}))
-    assert ("preload" in plain.workloads[0].settings, plain.final) == (False, None)
+def test_only_a_file_that_preloads_gets_a_final_phase_in_its_plan():
+    assert plan_of(document({"register": {"preload": 0}})).final is None
     assert plan_of(document({"register": {"preload": 1}})).final.wait_ns == 10 * 10**9
     assert plan_of(document({"register": {"preload": 1}}, final={"wait": "3s"})).final.wait_ns == 3 * 10**9
 
@@ -139,20 +138,19 @@ def test_a_client_with_its_own_events_also_lists_the_unwritten_keys():
     assert KeysUnwritten in set(Client.events) & set(Mine.events)
 
 
-@pytest.mark.parametrize(("defaults", "skips"), [(8, False), (9, True)])
-def test_final_reads_cover_each_key_that_any_region_tried_to_write_at_each_server(tmp_path, defaults, skips):
+def test_final_reads_cover_each_key_that_any_region_tried_to_write_at_each_server(tmp_path):
     """The writes of one region fail, since its server is down."""
     workload = {"register": {"keys": 1, "preload": 30, "clients": 4, "rate": "1/s", "timeout": "300ms"}}
     chaos = [{"at": "0s", "for": "1s", "crash": "n3"}]
     file = document(workload, cluster=TWO_REGIONS, system="dynamo", warm_up="200ms", chaos=chaos, final={"wait": "1s"})
-    (ended,) = run_experiment(file | {"defaults": defaults}, store=tmp_path, jobs=1).runs
+    (ended,) = run_experiment(file, store=tmp_path, jobs=1).runs
     recording = ended.recording()
     final = {one.event.process for one in recording.events if isinstance(one.event, FinalReadSent)}
     tried = {one.key for one in recording.history if one.function != "read"} | {"k1"}
     assert any(one.outcome == "info" for one in recording.history)
     assert 3 < len(tried) < 31
     reads = Counter(one.key for one in recording.history if one.process in final and one.outcome == "ok")
-    assert reads == dict.fromkeys(tried if skips else KeyNumbers(1, 32).names(), 3)
+    assert reads == dict.fromkeys(tried, 3)
 
 
 @pytest.mark.parametrize(("other", "is_warned"), [("get", True), ("put", False)])

@@ -6,7 +6,6 @@ from support.command import splitbrain, write
 
 EXPERIMENT = {
     "name": "cut",
-    "defaults": 3,
     "system": {"raft": {"first_leader": "eu-west-1"}},
     "cluster": {"regions": {"us-east-1": 2, "eu-west-1": 1}},
     "workload": {"register": {"rate": "40/s", "timeout": "500ms"}},
@@ -19,7 +18,7 @@ EXPERIMENT = {
 
 def test_a_failover_elsewhere_does_not_split_the_outage(tmp_path):
     result = splitbrain("run", write(tmp_path, json.dumps(EXPERIMENT)), "--jobs", "1", "--json", store=tmp_path)
-    for run, failed in zip(result.document["runs"], (41, 44, 33, 44), strict=True):  # as in 90b72ae
+    for run, failed in zip(result.document["runs"], (41, 44, 33, 44), strict=True):
         (outage,) = (harm for harm in run["harms"] if any(region == "eu-west-1" for region, *_ in harm["users"]))
         assert outage["is_total"]
         assert outage["is_throughout"]

@@ -31,22 +31,20 @@ class Declaring(Silent):
 
 
 @pytest.mark.parametrize(
-    ("kind", "setting", "defaults", "wait_s"),
+    ("kind", "setting", "wait_s"),
     [
-        ("Silent", "ttl_ns: DurationNs = 12 * SECOND", 4, 12),
-        ("Silent", "ttl: DurationNs | None = 12 * SECOND", 4, 12),
-        ("Silent", "retention_ns: DurationRangeNs = (SECOND, 12 * SECOND)", 4, 12),
-        ("Silent", "inner: Inner = Inner()", 4, 12),
-        ("Silent", "lease_bytes: int = 12_000_000_000", 4, 0),
-        ("Declaring", "ttl_ns: DurationNs = 12 * SECOND", 4, 3),
-        ("Silent", "ttl_ns: DurationNs = 12 * SECOND", 3, 0),
-        ("Silent", "lease_ns: DurationNs = 12 * SECOND", 3, 12),
+        ("Silent", "ttl_ns: DurationNs = 12 * SECOND", 12),
+        ("Silent", "ttl: DurationNs | None = 12 * SECOND", 12),
+        ("Silent", "retention_ns: DurationRangeNs = (SECOND, 12 * SECOND)", 12),
+        ("Silent", "inner: Inner = Inner()", 12),
+        ("Silent", "lease_bytes: int = 12_000_000_000", 0),
+        ("Declaring", "ttl_ns: DurationNs = 12 * SECOND", 3),
     ],
 )
-def test_a_stored_run_knows_the_longest_wait_of_a_users_class(kind, setting, defaults, wait_s, tmp_path):
+def test_a_stored_run_knows_the_longest_wait_of_a_users_class(kind, setting, wait_s, tmp_path):
     (tmp_path / "own.py").write_text(CODE.format(setting=setting))
     file = {"name": "own", "cluster": {"nodes": 1}, "workload": {"register": {"rate": "5/s"}}, "duration": "1s"}
-    file |= {"defaults": defaults, "system": {"use": f"{tmp_path}/own.py:{kind}"}}
+    file |= {"system": {"use": f"{tmp_path}/own.py:{kind}"}}
     (run,) = splitbrain.run(file, store=tmp_path / "runs").runs
     (service,) = known_of_services(open_run(run.stored.path).plan).values()
     assert service.longest_timeout_ns == wait_s * SECOND

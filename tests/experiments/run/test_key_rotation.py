@@ -147,7 +147,6 @@ def test_a_class_that_ignores_the_key_passes_a_long_run(plan, tmp_path):
     "changes",
     [
         {"final": None},
-        {"defaults": 3},
         {"system": {"dynamo": {"anti_entropy": "none"}}},
         {"workload": {"set": {"rotate_after": "never"}}},
         {
