@@ -54,7 +54,7 @@ class HttpResult(NamedTuple):
     error: str | None = None
     value: Value = None
     redirect_host: str | None = None  # as the server named it: compare it with addresses, and never connect to it
-    relocated: Relocated | None = None  # what to send to that host; None: the same request
+    relocated: Relocated | None = None  # what to send to that host
 
 
 class Redirected(NamedTuple):

@@ -5,7 +5,8 @@ from typing import Any, ClassVar
 from splitbrain.actors.client import Client, Slot
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.message import Message, NodeId, Value
-from splitbrain.actors.real.container import Answered, ContainerActor, Invocation, Redirected
+from splitbrain.actors.real.agent_messages import Answered, Invocation, Redirected
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.real.events import RedirectedBy
 from splitbrain.actors.request import Redirect, Reply, Request
 from splitbrain.actors.router import Router

@@ -10,7 +10,7 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.operator import TEMPORARY_SUFFIX, ChangeMembers, CommandDone, CommandRefused
 from splitbrain.actors.protocols.raft.messages import TransferLeadership
 from splitbrain.actors.real.addresses import address_of
-from splitbrain.actors.real.container import Answered, Invocation, Probed
+from splitbrain.actors.real.agent_messages import Answered, Invocation, Probed
 from splitbrain.actors.real.etcd_layout import FUNCTIONS
 from splitbrain.actors.real.server import RealServer
 from splitbrain.actors.refusals import GoAway

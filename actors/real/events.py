@@ -59,7 +59,7 @@ class Logged(Event, frozen=True):
 class FsyncFaultMissed(Event, frozen=True):
     """An fsync fault has ended without effect, because the emitting server made no sync call meanwhile.
 
-    `DiskCallAffected` has replaced it. It remains for digests, which include it, and to read the runs of releases.
+    `DiskCallAffected` says more, but digests include this event.
     """
 
     fault: str
@@ -83,7 +83,7 @@ class FirstFilesLost(Event, frozen=True):
     """The `PowerLost` that follows has dropped files or blocks that the server had written before the run began."""
 
     files: str  # the first few, and how many others
-    paths: tuple[str, ...] = ()  # all of them, sorted; () in the runs of earlier releases
+    paths: tuple[str, ...] = ()  # all of them, sorted; () if the run did not record them
 
 
 class FailedBlocksLost(Event, frozen=True):

@@ -31,7 +31,7 @@ class HttpClient(RealClient):
         self._under_way: dict[int, list[int]] = {}  # by process: when its attempts that have not ended were sent
         self._died_ns: dict[NodeId, int] = {}  # the last time for each server
         self._replied: set[tuple[str, int, str | None]] = set()  # the function, status and error of each `HttpReplied`
-        self._relocated: dict[int, Relocated | None] = {}  # by process, only during `_follow`
+        self._relocated: dict[int, Relocated] = {}  # by process, only during `_follow`
         self._may_have_run: set[int] = set()  # the processes whose operation was redirected, perhaps after its effect
 
     def _send_request(self, target: NodeId, request: Message) -> None:
@@ -61,6 +61,7 @@ class HttpClient(RealClient):
         if answer.error is not None:  # the reply was no HTTP
             self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, None))
         elif isinstance(result, HttpResult) and (target := self._redirect_target(answer, result)) is not None:
+            assert result.relocated is not None
             self._follow(answer, target, result.relocated)
         elif isinstance(result, HttpResult) and not self._may_be_cut(answer, result):
             self._on_whole(answer, result)
@@ -72,12 +73,12 @@ class HttpClient(RealClient):
         others = (server for server in self.routes[""].servers if server != answer.server)
         return next((server for server in others if address_of(server) == result.redirect_host), None)
 
-    def _follow(self, answer: Answered, target: NodeId, relocated: Relocated | None) -> None:
+    def _follow(self, answer: Answered, target: NodeId, relocated: Relocated) -> None:
         """Send an operation on to another server at once, or in a loop let it start again after a pause."""
         slot = self.slot_of(answer.process, answer.serial)
         if slot is not None:
             self._under_way[answer.process].pop()
-        if slot is not None and slot.open is not None and relocated is not None:
+        if slot is not None and slot.open is not None:
             if relocated.may_have_run and slot.open.function not in self._read_only_functions:
                 self._may_have_run.add(slot.process)
             if not relocated.is_loop:  # a server that has redirected one URL may well serve another

@@ -3,18 +3,9 @@
 from collections.abc import Callable
 
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.agent_messages import Probed, ProbeFailed, Ready
 from splitbrain.actors.real.bootstrap import Bootstrap
-from splitbrain.actors.real.container import (
-    ChangesOutside,
-    Executed,
-    Exited,
-    Probed,
-    ProbeFailed,
-    Ready,
-    Report,
-    Restarted,
-    WriteRefused,
-)
+from splitbrain.actors.real.container import ChangesOutside, Executed, Exited, Report, Restarted, WriteRefused
 from splitbrain.actors.real.events import ServerNotReady
 from splitbrain.actors.real.server import may_be_ready_without_role
 from splitbrain.cluster.fabric import Setup

@@ -15,21 +15,9 @@ from signal import SIGTERM
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.addresses import node_at
+from splitbrain.actors.real.agent_messages import Invocation, Mistake, Probed, ProbeFailed, Ready
 from splitbrain.actors.real.connection import Connection
-from splitbrain.actors.real.container import (
-    TERMINATE,
-    ChangesOutside,
-    Executed,
-    Exited,
-    Invocation,
-    Mistake,
-    Printed,
-    Probed,
-    ProbeFailed,
-    Ready,
-    Report,
-    WriteRefused,
-)
+from splitbrain.actors.real.container import TERMINATE, ChangesOutside, Executed, Exited, Printed, Report, WriteRefused
 from splitbrain.cluster.failures import ClientMistake, FabricError
 from splitbrain.cluster.processes import exits, init, logs, terminate
 from splitbrain.cluster.processes.channel import Channel

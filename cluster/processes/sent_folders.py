@@ -13,8 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.processes.sent_paths import Selection
-from splitbrain.cluster.processes.sent_paths import UserFiles as UserFiles
+from splitbrain.cluster.processes.sent_paths import Selection, UserFiles
 from splitbrain.cluster.whole_files import draft_of_folder
 
 MOST_BYTES = 256 << 20  # of a folder

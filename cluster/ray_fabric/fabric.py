@@ -13,16 +13,17 @@ import ray
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import TOO_LATE_NS, FabricError, FabricResult, Progress, Setup
 from splitbrain.cluster.guard.watchdog import warn
-from splitbrain.cluster.processes.sent_folders import UserFiles
-from splitbrain.cluster.ray_fabric.connection import check_head, from_head, kill, result_of
+from splitbrain.cluster.processes.sent_paths import UserFiles
+from splitbrain.cluster.ray_fabric.connection import check_head, from_head, is_client, kill, result_of
 from splitbrain.cluster.ray_fabric.coordination.coordinator import CoordinatorActor, Finish
 from splitbrain.cluster.ray_fabric.coordination.whole_journals import check_whole
 from splitbrain.cluster.ray_fabric.load_factor import scaled_by_load
 from splitbrain.cluster.ray_fabric.memory import refuse_too_large
 from splitbrain.cluster.ray_fabric.payload import Sent, pack, send
 from splitbrain.cluster.ray_fabric.reservation import reserve_all
-from splitbrain.cluster.ray_fabric.run_folder import is_client, on_drivers_node, recording_folder
-from splitbrain.cluster.ray_fabric.startup.cluster_start import last_line, ray_cluster
+from splitbrain.cluster.ray_fabric.run_folder import on_drivers_node, recording_folder
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
+from splitbrain.cluster.ray_fabric.startup.ray_init import last_line
 from splitbrain.cluster.ray_job import joins_cluster
 from splitbrain.cluster.start_time import write_start
 from splitbrain.cluster.user_state import has_users_servers

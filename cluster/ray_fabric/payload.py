@@ -17,13 +17,14 @@ from ray import cloudpickle
 
 from splitbrain.cluster import user_payload
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.processes.sent_folders import UserFiles, archive_of, extract, is_here
+from splitbrain.cluster.processes.sent_folders import archive_of, extract, is_here
+from splitbrain.cluster.processes.sent_paths import UserFiles
 from splitbrain.cluster.ray_fabric.hosts.remote_folder import hold_folder, leave
 from splitbrain.cluster.ray_job import joins_cluster
 from splitbrain.cluster.sending_notes import show_notes
 from splitbrain.cluster.user_class import loaded_sources, local_copies
 from splitbrain.cluster.user_modules import imported_beside
-from splitbrain.cluster.user_payload import Payload as Payload
+from splitbrain.cluster.user_payload import Payload
 
 _announced: set[UserFiles] = set()  # each run in real time sends its files, but a command says so once
 

@@ -19,12 +19,12 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.processes import data_folder
 from splitbrain.cluster.processes.node_files import BLOCK_BYTES, SMALLEST_BYTES, copied_data_folder
-from splitbrain.cluster.ray_fabric.connection import is_client as is_client
-from splitbrain.cluster.ray_fabric.connection import result_of
+from splitbrain.cluster.ray_fabric.connection import is_client, result_of
 from splitbrain.cluster.ray_fabric.hosts.remote_folder import hold_folder, leave
 from splitbrain.cluster.ray_fabric.load_factor import scaled_by_load
-from splitbrain.cluster.ray_fabric.payload import Payload, Sent, pack, unpack
-from splitbrain.cluster.ray_fabric.startup.cluster_start import last_line
+from splitbrain.cluster.ray_fabric.payload import Sent, pack, unpack
+from splitbrain.cluster.ray_fabric.startup.ray_init import last_line
+from splitbrain.cluster.user_payload import Payload
 
 CHUNK_BYTES = 2 << 20
 TIMEOUT_S = 90.0  # for the actor's start, and for each chunk

@@ -14,12 +14,14 @@ import ray
 
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.guard.watchdog import GRACE_S, warn
-from splitbrain.cluster.processes.sent_folders import UserFiles
+from splitbrain.cluster.processes.sent_paths import UserFiles
 from splitbrain.cluster.ray_fabric.connection import check_own_node, from_head
-from splitbrain.cluster.ray_fabric.payload import Payload, pack, send, unpack
+from splitbrain.cluster.ray_fabric.payload import pack, send, unpack
 from splitbrain.cluster.ray_fabric.started_tasks import StartedTasks
-from splitbrain.cluster.ray_fabric.startup.cluster_start import last_line, ray_cluster
+from splitbrain.cluster.ray_fabric.startup.cluster_start import ray_cluster
+from splitbrain.cluster.ray_fabric.startup.ray_init import last_line
 from splitbrain.cluster.ray_job import joins_cluster
+from splitbrain.cluster.user_payload import Payload
 
 T = TypeVar("T")
 AHEAD = 2  # tasks submitted for each core, so that none is idle

@@ -11,13 +11,8 @@ import pytest
 from support.fabrics.shop_project import write_files
 
 import splitbrain
-from splitbrain.cluster.processes.sent_folders import (
-    MOST_BYTES,
-    UserFiles,
-    archive_of,
-    extract,
-    is_here,
-)
+from splitbrain.cluster.processes.sent_folders import MOST_BYTES, archive_of, extract, is_here
+from splitbrain.cluster.processes.sent_paths import UserFiles
 from splitbrain.cluster.ray_fabric.payload import Sent, pack
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.experiments.define.plan.user_files import user_files

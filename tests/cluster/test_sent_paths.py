@@ -12,7 +12,8 @@ import pytest
 from support.fabrics.shop_project import write_files
 from support.requirements import skip_without
 
-from splitbrain.cluster.processes.sent_folders import MOST_BYTES, UserFiles, archive_of
+from splitbrain.cluster.processes.sent_folders import MOST_BYTES, archive_of
+from splitbrain.cluster.processes.sent_paths import UserFiles
 from splitbrain.cluster.store_folders import is_store
 from splitbrain.experiments.define.plan.user_files import user_files
 

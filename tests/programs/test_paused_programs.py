@@ -20,7 +20,7 @@ while c.epoll_wait(c.epoll_create(1), bytes(16), 1, -1):
 """
 
 
-def logged(folder, clock, **keys):
+def logged(folder, clock):
     """No message reaches the program, so only SIGCONT can make it run."""
     (folder / "waiter.py").write_text(WAITER)
     system = {"program": {"command": shlex.join([sys.executable, "-S", str(folder / "waiter.py")]), "clock": clock}}
@@ -28,15 +28,14 @@ def logged(folder, clock, **keys):
         {"at": "0s", "loss": {"nodes": "n0", "share": "100%"}, "for": "4900ms"},
         {"at": "4s", "pause": {"nodes": "n0"}, "for": "500ms"},
     ]
-    done = splitbrain.run(moody.experiment(system=system, chaos=chaos, duration="5s", **keys), store=folder / "runs")
+    done = splitbrain.run(moody.experiment(system=system, chaos=chaos, duration="5s"), store=folder / "runs")
     log = done.runs[0].stored.path / "logs/n0.log"
     return log.read_text().split() if log.exists() else []
 
 
 @needs_stepper
-@pytest.mark.parametrize(("defaults", "words"), [(5, ["4", "4.5"]), (4, [])])
-def test_in_virtual_time_epoll_fails_at_the_resume(tmp_path, defaults, words):
-    assert logged(tmp_path, "virtual", defaults=defaults) == words
+def test_in_virtual_time_epoll_fails_at_the_resume(tmp_path):
+    assert logged(tmp_path, "virtual") == ["4", "4.5"]
 
 
 @needs_stepper

@@ -5,12 +5,12 @@ from typing import get_args
 
 import pytest
 
-from splitbrain.actors.programs.services import SERVICES, maelstrom_mismatch
+from splitbrain.actors.programs.services import SERVICES
 from splitbrain.actors.programs.topologies import Shape, neighbours
 
 
 def service(name, seed=0):
-    made = SERVICES[name](Random(seed), maelstrom_mismatch)
+    made = SERVICES[name](Random(seed))
     return lambda kind, sender="n0", **fields: made.answer(sender, {"type": kind, **fields})
 
 

@@ -11,7 +11,7 @@ import pytest
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import Operation
-from splitbrain.actors.real.container import Answered, Invocation, Mistake, Probed, ProbeFailed, Redirected
+from splitbrain.actors.real.agent_messages import Answered, Invocation, Mistake, Probed, ProbeFailed, Redirected
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.request import Command
 from splitbrain.actors.settings import SECOND
@@ -34,10 +34,10 @@ class Scripted(Connection):
         return value()
 
 
-def reports_of(behaviour, error_texts=True, **options):
+def reports_of(behaviour):
     ours, theirs = socket.socketpair()
     with ours, theirs:
-        agent = Agent(AgentSpec(Scripted, RealSettings(error_texts=error_texts), None, **options), Channel(theirs))
+        agent = Agent(AgentSpec(Scripted, RealSettings(), None), Channel(theirs))
         agent.invoke(Invocation(0, 0, Command(0, 1, "read", "k", behaviour), 1.0))
         return Channel(ours).receive(wait=False)
 
@@ -60,19 +60,18 @@ def test_only_a_refusal_is_recorded_as_failed(behaviour, outcome):
 
 
 @pytest.mark.parametrize(
-    ("raised", "error_texts", "error"),
+    ("raised", "error"),
     [
-        (OSError("HTTP\n503"), True, "failed: OSError: HTTP 503"),
-        (OSError("HTTP 503"), False, "failed: OSError"),
-        (OSError(), True, "failed: OSError"),
-        (Busy("HTTP 503"), True, "busy: HTTP 503"),
+        (OSError("HTTP\n503"), "failed: OSError: HTTP 503"),
+        (OSError(), "failed: OSError"),
+        (Busy("HTTP 503"), "busy: HTTP 503"),
     ],
 )
-def test_an_error_has_the_text_of_the_exception(raised, error_texts, error):
-    assert [report.error for report in reports_of(raised, error_texts)] == [error]
+def test_an_error_has_the_text_of_the_exception(raised, error):
+    assert [report.error for report in reports_of(raised)] == [error]
 
 
-def probe_reports(*roles, readiness=lambda: True, **settings):
+def probe_reports(*roles, readiness=lambda: True):
     """The reports of a probe whose `role` returns or raises these, one after the other."""
     left = [*roles, SystemExit()]
 
@@ -88,7 +87,7 @@ def probe_reports(*roles, readiness=lambda: True, **settings):
     ours, theirs = socket.socketpair()
     with ours, theirs:
         with pytest.raises(SystemExit):
-            Agent(AgentSpec(Probe, RealSettings(probe_every_ns=1, **settings), 0), Channel(theirs)).probe(0)
+            Agent(AgentSpec(Probe, RealSettings(probe_every_ns=1), 0), Channel(theirs)).probe(0)
         return Channel(ours).receive(wait=False)
 
 
@@ -148,22 +147,17 @@ def test_a_failed_health_check_is_no_reply_to_role():
     assert roles_in(probe_reports(("leader", 4), readiness=lambda: int("HTTP 503"))) == [("leader", 4)]
 
 
-def test_earlier_defaults_keep_the_role_after_an_error():
-    assert roles_in(probe_reports(("leader", 4), REPLIES[0], REPLIES[0], strict_roles=False)) == [("leader", 4)]
-
-
 @pytest.mark.parametrize("error", [*REPLIES, *SILENCES], ids=repr)
 def test_an_error_makes_no_server_ready_and_only_a_reply_lets_bootstrap_run(error):
     (report,) = probe_reports(error, error)
     assert (type(report), report.is_reply) == (ProbeFailed, error in REPLIES)
 
 
-@pytest.mark.parametrize("reads_sources", [False, True])
-def test_only_the_agents_of_earlier_defaults_read_the_sources_of_an_error_that_they_do_not_log(reads_sources):
-    """Reading moves a node's clock, so stored digests depend on it."""
+def test_an_agent_does_not_read_the_sources_of_an_error_that_it_does_not_log():
+    """Reading takes time, and moves a node's clock."""
     linecache.clearcache()
-    reports_of(NotHere(), reads_sources=reads_sources)
-    assert (__file__ in linecache.cache) == reads_sources
+    reports_of(NotHere())
+    assert __file__ not in linecache.cache
 
 
 def test_not_here_is_a_redirect():

@@ -13,7 +13,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from splitbrain.cluster.processes.disk.blocks import BLOCK_BYTES
-from splitbrain.cluster.processes.disk.durable_names import COUNTED, PARTLY_COUNTED, UNDONE
+from splitbrain.cluster.processes.disk.durable_names import COUNTED, UNDONE
 from splitbrain.cluster.processes.disk.identity import identity_at
 from splitbrain.cluster.processes.disk.model import FREE_EVERY_BYTES, Disk
 
@@ -102,13 +102,6 @@ def test_a_folder_returns_to_its_last_sync_or_its_changes_are_counted(steps, mod
         assert disk.lose_power().names == tuple(name for name in "abc" if present.get(name) != durable.get(name))
         assert contents(root) == (durable if mode == UNDONE else present)
         assert disk.lose_power().names == ()
-
-
-def test_plans_with_earlier_defaults_keep_their_count_which_is_in_the_digest():
-    with tracked(["a"], PARTLY_COUNTED) as (disk, root):
-        (root / "a").unlink()
-        create(disk, root / "b", "text")
-        assert disk.lose_power().names == ("b",)
 
 
 MOVES = st.tuples(st.sampled_from(["rename", "rename", "mkdir", "rmdir", "sync"]), *2 * [st.integers(0, 99)])

@@ -178,7 +178,6 @@ def test_a_trial_has_its_failpoints():
         (server(), kill(0, call="write", count=0), "1"),
         (server(), kill(0) | {"during": "rename"}, "{call: rename}"),
         (server(), {"at": "0s", "during": {"call": "send"}, "pause": {"nodes": "clients"}}, "only clients"),
-        (server(strict_fsync=False), {"at": "0s", "during": {"call": "sync"}, "failed_call": N1}, "strict_fsync: true"),
         (server(), {"at": "0s", "failed_call": N1}, "name the call"),
         (server(clock="real"), {"at": "0s", "during": {"call": "sync"}, "failed_call": N1}, "set `clock: virtual`"),
     ],

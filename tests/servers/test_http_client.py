@@ -23,8 +23,8 @@ from splitbrain.actors.real.connection import ErrorReply
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.cluster.processes.agent import Agent, AgentSpec
 from splitbrain.cluster.processes.clients import http_exchange
-from splitbrain.cluster.processes.clients.http_client import HttpConnection
-from splitbrain.cluster.processes.clients.http_connection import StrictHttpConnection
+from splitbrain.cluster.processes.clients.http_connection import HttpConnection
+from splitbrain.cluster.processes.clients.http_probe import HttpProbe
 
 FORM = {"content-type": "application/x-www-form-urlencoded"}
 REQUESTS = {
@@ -57,27 +57,22 @@ class Recorder(BaseHTTPRequestHandler):
         self.do_GET()
 
 
-def local(kind):
-    class Local(kind):
-        def __init__(self, address, settings, timeout_s):
-            super().__init__("127.0.0.1", settings, timeout_s)
-
-    return Local
-
-
-strict = pytest.mark.parametrize("server", [StrictHttpConnection], indirect=True, ids=["strict"])
+class LocalConnection(HttpConnection):
+    def __init__(self, address, settings, timeout_s):
+        super().__init__("127.0.0.1", settings, timeout_s)
 
 
 def reply_of(status, body=b""):
     return b"HTTP/1.1 %d X\r\nLocation: /\r\nContent-Length: %d\r\n\r\n%s" % (status, len(body), body)
 
 
-@pytest.fixture(scope="module", params=[StrictHttpConnection, HttpConnection], ids=["strict", "earlier"])
-def server(request):
+@pytest.fixture(scope="module")
+def server():
     with HTTPServer(("127.0.0.1", 0), Recorder) as server:
-        server.received, server.reports, server.kind = [], [], local(request.param)
+        server.received, server.reports = [], []
         server.settings = RealSettings(client={"http": server.server_port, **REQUESTS})
-        server.agent = Agent(AgentSpec(server.kind, server.settings, None), SimpleNamespace(send=server.reports.append))
+        spec = AgentSpec(LocalConnection, server.settings, None)
+        server.agent = Agent(spec, SimpleNamespace(send=server.reports.append))
         thread = threading.Thread(target=server.serve_forever, args=(0.01,))
         thread.start()
         yield server
@@ -139,7 +134,6 @@ CHUNKS = b"3\r\n1\n\n\r\n1\r\n2\r\n0\r\n\r\n"
 ODD_HEADERS = (b"X Y: z", b"X-Y : z", b"X(Y): \xff", b"X: a\r\n Content-Length: 1", b"Content-Length : 4")
 
 
-@strict
 @skip_without("curl")
 @pytest.mark.parametrize(
     ("framing", "body"),
@@ -164,7 +158,6 @@ def test_a_reply_that_breaks_the_rfc_is_read_as_curl_reads_it(server, framing, b
     assert (answer.error, answer.value) == (None, subprocess.check_output(curl, timeout=30).decode())
 
 
-@strict
 @pytest.mark.parametrize(
     "rest", [b"Transfer-Encoding: gzip\r\n\r\n1", b"Content-Length: 1\r\nContent-Length: 2\r\n\r\n12", b"X" * 101]
 )
@@ -173,7 +166,6 @@ def test_an_unknown_coding_two_lengths_or_an_endless_head_is_an_error(server, re
     assert "RemoteProtocolError" in call(server, "read", "k", None, b"HTTP/1.1 200 OK\r\n" + rest)[1].error
 
 
-@strict
 @given(interim=st.lists(st.sampled_from([100, 102, 103]), max_size=2), is_chunked=st.booleans(), data=st.data())
 def test_only_the_whole_final_reply_is_a_result(server, interim, is_chunked, data):
     chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n12\r\n2\r\n34\r\n0\r\n\r\n"
@@ -184,7 +176,6 @@ def test_only_the_whole_final_reply_is_a_result(server, interim, is_chunked, dat
     assert not isinstance(call(server, "read", "k", None, cut)[1], HttpResult)
 
 
-@strict
 @pytest.mark.parametrize(
     ("function", "value", "good", "bad"),
     [
@@ -200,7 +191,6 @@ def test_the_good_statuses(server, function, value, good, bad):
     assert errors == [None] * len(good) + [f"failed: HTTP {status}" for status in bad]
 
 
-@strict
 @given(ids=st.lists(st.integers(0, 99) | st.text() | st.none(), max_size=3))
 def test_a_path_finds_the_values_inside_objects(server, ids):
     reply = reply_of(200, json.dumps({"data": {"k": [{"id": one, "more": {}} for one in ids]}}).encode())
@@ -209,7 +199,6 @@ def test_a_path_finds_the_values_inside_objects(server, ids):
     assert call(server, "rows", "unwritten", None, reply)[1] == HttpResult(200, has_length=True, body="")
 
 
-@strict
 @pytest.mark.parametrize("body", ['{"error": "no database"}', "<p>Maintenance</p>", '{"data": {"k": [1]}}'])
 def test_a_body_that_lacks_the_path_is_unknown_and_is_quoted(server, body):
     _, result = call(server, "rows", "k", None, reply_of(200, body.encode()))
@@ -220,7 +209,7 @@ def test_a_body_that_lacks_the_path_is_unknown_and_is_quoted(server, body):
 def test_a_health_check_may_be_slow_or_get_no_reply(answered):
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool, ExitStack() as stack:
         settings = RealSettings(client={"http": listener.getsockname()[1], **REQUESTS}, restart_within_ns=300_000_000)
-        is_ready = pool.submit(StrictHttpConnection("127.0.0.1", settings, 30).is_ready)
+        is_ready = pool.submit(HttpProbe("127.0.0.1", settings, 30).is_ready)
         _, *checks = (stack.enter_context(listener.accept()[0]) for _ in range(3))
         checks[answered].sendall(reply_of(200))
         assert is_ready.result()
@@ -238,7 +227,7 @@ def test_an_object_is_a_mistake_only_as_the_result_of_a_read(server):
 
 def test_a_server_is_ready_once_the_request_succeeds(server):
     server.reply = reply_of(200)
-    connection = server.kind("", server.settings, 30)
+    connection = LocalConnection("", server.settings, 30)
     assert connection.is_ready()
     server.reply = reply_of(404)
     with pytest.raises(ErrorReply, match="HTTP 404"):
@@ -247,10 +236,9 @@ def test_a_server_is_ready_once_the_request_succeeds(server):
 
 
 def connection_with(server, **keys):
-    return server.kind("", RealSettings(client=server.settings.client | keys), 30)
+    return LocalConnection("", RealSettings(client=server.settings.client | keys), 30)
 
 
-@strict
 @skip_without("linux")  # where all of 127.0.0.0/8 is loopback
 @given(
     scheme=st.sampled_from(["http://", "HTTP://", "//", "https://", "/", "http://["]),
@@ -271,7 +259,6 @@ def test_a_location_is_reported_and_never_connected_to(server, *, scheme, user, 
     assert (result.error, result.redirect_host) == (f"failed: HTTP {status}", "127.0.0.2" if names_host else None)
 
 
-@strict
 @pytest.mark.parametrize(
     ("keys", "status", "body", "expected"),
     [

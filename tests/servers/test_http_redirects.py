@@ -12,7 +12,7 @@ from support.witnessed_run import witness
 
 from splitbrain.actors.real.agent_messages import MOST_REDIRECTS
 from splitbrain.actors.real.server import RealSettings
-from splitbrain.cluster.processes.clients.http_redirects import RedirectedHttpConnection
+from splitbrain.cluster.processes.clients.http_connection import HttpConnection
 
 pytestmark = skip_without("linux")  # a container's names are in /etc/hosts
 
@@ -60,7 +60,7 @@ def invoke(server, replies, template, value=None, *, follows=True):
     """An operation's result, and the requests that the server has received."""
     server.replies, server.received = list(replies), []
     settings = RealSettings(client={"http": server.server_port, "follow_redirects": follows, "call": template})
-    with closing(RedirectedHttpConnection("127.0.0.1", settings, 30)) as connection:
+    with closing(HttpConnection("127.0.0.1", settings, 30)) as connection:
         return connection.invoke("call", "k", value), server.received
 
 

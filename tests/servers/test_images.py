@@ -223,11 +223,6 @@ def test_a_working_folder_with_files_stays_read_only(in_node, bundle):
     assert in_node(bundle, "mkdir own || true")[1] == {"/srv/own"}
 
 
-@on_both_clocks
-def test_with_earlier_defaults_an_empty_working_folder_is_read_only(in_node, bundle):
-    assert in_node(bundle, "mkdir own || true", writable_workdir=False)[1] == {"/srv/own"}
-
-
 @in_virtual_time
 @pytest.mark.parametrize(("script", "has_hint"), [("test -w /etc", True), (": > /run/node/up; sleep 0.5", False)])
 def test_a_server_that_only_asks_whether_it_may_write_gets_a_hint_if_it_fails_to_start(bundle, script, has_hint):

@@ -49,8 +49,8 @@ def seen_on_loopback(ending):
             listener.kill()
 
 
-def seen_in_virtual_time(*chaos, **keys):
-    run = witness(system=server(run=[SERVE, PEER]), chaos=list(chaos), duration="5s", **keys)
+def seen_in_virtual_time(*chaos, **settings):
+    run = witness(system=server(run=[SERVE, PEER], **settings), chaos=list(chaos), duration="5s")
     assert not run.logged("n1", "clocks", 1.001, 4)
     assert run.logged("n1", "clocks", 4)
     return [line.words for line in run.logged("n2", "saw")]
@@ -76,13 +76,12 @@ def test_a_server_that_restarts_during_its_pause_refuses_connections(fault):
 
 
 @virtual
-def test_with_earlier_defaults_no_connection_opens():
-    assert seen_in_virtual_time(PAUSE, defaults=3)[0][2].startswith("TimeoutError")
+def test_no_connection_opens_if_the_kernel_is_paused_too():
+    assert seen_in_virtual_time(PAUSE, pause_spares_kernel=False)[0][2].startswith("TimeoutError")
 
 
 @virtual
-@pytest.mark.parametrize(("defaults", "opened"), [(4, "9"), (5, "6")])
-def test_a_paused_server_queues_one_connection_more_than_its_backlog(defaults, opened):
+def test_a_paused_server_queues_one_connection_more_than_its_backlog():
     program = """
 import os, socket, time
 listener, address = socket.create_server(("", 9123), backlog=5), (os.environ["FIRST"], 9123)
@@ -100,22 +99,23 @@ while True:
         time.sleep(99)
 """
     system = server(run=[SERVE, f'exec "$PYTHON" -Sc {shlex.quote(program)}'])
-    run = witness(nodes=2, system=system, chaos=[PAUSE], duration="5s", defaults=defaults)
-    assert [line.words for line in run.logged("n2", "saw")] == [["saw", opened]]
+    run = witness(nodes=2, system=system, chaos=[PAUSE], duration="5s")
+    assert [line.words for line in run.logged("n2", "saw")] == [["saw", "6"]]
 
 
 @needs()
 @pytest.mark.ray
 @pytest.mark.long
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("defaults", [3, 4])
-def test_in_real_time(tmp_path, defaults):
+@pytest.mark.parametrize("spares_kernel", [False, True])
+def test_in_real_time(tmp_path, spares_kernel):
     (tmp_path / "paused_peer.py").write_text(Path(paused_peer.__file__).read_text())
-    file = write_experiment(tmp_path, [STAY_UP, PEER], chaos=[PAUSE | {"at": "2s"}], duration="7s", defaults=defaults)
+    settings = {"pause_spares_kernel": spares_kernel}
+    file = write_experiment(tmp_path, [STAY_UP, PEER], settings, chaos=[PAUSE | {"at": "2s"}], duration="7s")
     said = run_unprivileged("run", file, "--json", folder=tmp_path)
     assert said.code == 0, said.out + said.err
     seen = seen_in(Path(said.document["runs"][0]["dir"], "logs/n2.log").read_text().splitlines())
-    if defaults == 3:
+    if not spares_kernel:
         assert seen[0][2].startswith("TimeoutError")
     else:
         assert seen == seen_on_loopback(signal.SIGCONT)

@@ -74,8 +74,8 @@ def on_linux():
     return seen
 
 
-def in_virtual_time(*chaos, settings=None, **keys):
-    run = witness(system=server(run=[SERVE, PROBE], **settings or {}), chaos=list(chaos), duration="6s", **keys)
+def in_virtual_time(*chaos, settings=None):
+    run = witness(system=server(run=[SERVE, PROBE], **settings or {}), chaos=list(chaos), duration="6s")
     assert not run.logged("n1", "saw", to_s=2.2)
     return seen_in([" ".join(line.words) for line in run.lines if line.node == "n1"])
 
@@ -88,11 +88,6 @@ def test_in_virtual_time(on_linux, spares_kernel):
 def test_a_command_that_sends_the_signals_has_the_same_effect(on_linux):
     command = "kill -STOP -$(cat group); sleep 2; kill -CONT -$(cat group)"
     assert in_virtual_time({"at": "200ms", "command": {"nodes": "n1", "run": command}}) == on_linux
-
-
-def test_with_earlier_defaults_only_data_ends_a_wait(on_linux):
-    with_data = {name: "some" for name in on_linux if name.endswith("with-data")}
-    assert in_virtual_time(PAUSE, defaults=4) == with_data | {"select-extra-time": "none"}
 
 
 @needs()

@@ -33,17 +33,17 @@ def test_in_real_time_the_file_and_the_quote_are_plain(tmp_path):
 
 
 @skip_without("virtual-servers")
-@pytest.mark.parametrize("is_plain", [True, False])
-def test_in_virtual_time_conditions_commands_and_exits_see_plain_lines(is_plain):
+def test_in_virtual_time_conditions_commands_and_exits_see_plain_lines():
     say = r"printf '\033[31mERROR\033[0m bad page\n'"
     chaos = [
         {"when": 'node logs "ERROR bad"', "for": "10ms", "pause": {"nodes": "n1"}, "allow_empty": True},
         {"at": "100ms", "for": "10ms", "command": {"nodes": "n1", "run": say}},
     ]
-    run = witness(nodes=1, system=server(run=[SERVE, f"sleep 0.8; {say}"], plain_logs=is_plain), chaos=chaos)
+    run = witness(nodes=1, system=server(run=[SERVE, f"sleep 0.8; {say}"]), chaos=chaos)
     (exited,), (ended,) = run.events(ProcessExited), run.events(ShellEnded)
-    assert exited.event.log.endswith("ERROR bad page") == (ended.event.output == "ERROR bad page") == is_plain
-    assert bool(run.events(Logged)) == is_plain
+    assert exited.event.log.endswith("ERROR bad page")
+    assert ended.event.output == "ERROR bad page"
+    assert run.events(Logged)
     assert run.logged("n1", "ERROR")
 
 

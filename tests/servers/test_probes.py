@@ -4,7 +4,6 @@ import socket
 import subprocess
 import sys
 import threading
-import traceback
 from contextlib import closing, contextmanager
 from io import BytesIO
 from unittest import mock
@@ -97,15 +96,6 @@ def test_a_chunked_answer_is_read_whole_or_is_an_error(kind):
     for length in range(len(chunks) + 1):
         with pytest.raises(ConnectionResetError):
             read_etcd(BytesIO(header + chunks[:length]), kind)
-
-
-def test_without_lean_agents_a_traceback_has_the_frames_of_earlier_releases():
-    """Logging each frame and reading each file moves a node's clock, so stored digests depend on them."""
-    with pytest.raises(ConnectionResetError) as raised:
-        read_etcd(BytesIO(b""), HttpClientGateway)
-    ours = [frame for frame in traceback.extract_tb(raised.tb) if "/clients/" in frame.filename]
-    assert [frame.name for frame in ours] == ["post", "request"]
-    assert len({frame.filename for frame in ours}) == 1
 
 
 def test_the_agents_of_etcd_start_without_slow_imports():

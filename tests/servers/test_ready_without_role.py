@@ -92,7 +92,6 @@ def test_a_server_that_fails_its_health_check_is_not_ready(tmp_path):
     assert "HTTP 500 sick" in reason
 
 
-@pytest.mark.parametrize(("client", "defaults"), [(CLIENT, 8), (CLIENT | READY, 7)])
-def test_without_a_health_check_or_with_earlier_defaults_every_server_needs_a_role(tmp_path, client, defaults):
-    reason = failure_of(record_of(tmp_path, server(client=client, LEADER="n1"), defaults=defaults))
+def test_without_a_health_check_every_server_needs_a_role(tmp_path):
+    reason = failure_of(record_of(tmp_path, server(client=CLIENT, LEADER="n1")))
     assert reason.startswith("n2 was not ready")

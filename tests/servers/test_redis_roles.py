@@ -9,7 +9,7 @@ from support.requirements import skip_without
 
 import splitbrain
 from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.real.container import Probed
+from splitbrain.actors.real.agent_messages import Probed
 from splitbrain.actors.real.redis import UNNAMED, Redis, RedisSettings
 from splitbrain.chaos.cluster_view import ClusterView
 
@@ -48,17 +48,16 @@ def test_a_failover_is_one_election_and_the_next_leaves_the_old_primary_its_epoc
 
 @pytest.mark.long
 @skip_without("virtual-servers", "redis")
-@pytest.mark.parametrize(("asks_role", "overlap"), [(True, "> 7s"), (False, "< 5s")])
-def test_a_primary_that_wakes_after_a_failover_is_a_second_leader(tmp_path, asks_role, overlap):
+def test_a_primary_that_wakes_after_a_failover_is_a_second_leader(tmp_path):
     experiment = {
         "name": "primaries",
         "cluster": {"nodes": SERVERS},
-        "system": {"redis": {"clock": "virtual", "asks_role": asks_role}},
+        "system": {"redis": {"clock": "virtual"}},
         "workload": {"set": {"rate": "2/s"}},
         "duration": "14s",
         "chaos": [{"at": "1s", "for": "5s", "pause": {"nodes": "leader"}}],
         "check": ["election-safety"],
-        "expect": [f"leader_overlap_ms {overlap}"],
+        "expect": ["leader_overlap_ms > 7s"],
     }
     assert splitbrain.run(experiment, store=tmp_path).ok
 

@@ -2,6 +2,7 @@
 
 import pytest
 from support.requirements import skip_without
+from support.restart_wait import without_restart_wait
 from support.witnessed_run import SERVE, experiment, server
 
 import splitbrain
@@ -28,6 +29,12 @@ def stored(folder, at_restart, chaos, settings=None, **keys):
     return run
 
 
+def without_and_with_wait(*arguments, **keys):
+    with without_restart_wait():
+        unawaited = stored(*arguments, **keys)
+    return unawaited, stored(*arguments, **keys)
+
+
 @pytest.mark.parametrize("schedule", SCHEDULES)
 @pytest.mark.parametrize("start_s", [3, 4.7, 9999])
 def test_a_server_passes_exactly_if_it_is_ready_in_time(tmp_path, schedule, start_s):
@@ -47,9 +54,9 @@ def test_a_server_that_exits_during_the_wait_fails_with_its_last_words(tmp_path)
 def test_the_wait_for_one_server_sees_the_exit_of_another_and_changes_no_metric(tmp_path):
     at_restart = "if [ $NAME = n1 ]; then sleep 3; else (sleep 2.5; kill -9 $$) & true; fi"
     chaos = [KILL | {"kill": ["n1", "n2"], "max_affected": "all"}]
-    old, new = (stored(tmp_path, at_restart, chaos, defaults=number) for number in (6, 7))
-    assert new.verdicts["servers-up"].reason.startswith("n2 ended during the wait for restarts")
-    assert (old.verdicts["servers-up"].valid, old.metrics) == (True, new.metrics)
+    unawaited, awaited = without_and_with_wait(tmp_path, at_restart, chaos)
+    assert awaited.verdicts["servers-up"].reason.startswith("n2 ended during the wait for restarts")
+    assert (unawaited.verdicts["servers-up"].valid, unawaited.metrics) == (True, awaited.metrics)
 
 
 @pytest.mark.parametrize("schedule", ["rollout", "kill under a delay"])
@@ -64,8 +71,7 @@ def test_a_crash_loop_fails_wherever_the_end_finds_it(tmp_path, schedule, at_res
 def test_a_crash_loop_that_becomes_ready_fails_during_a_rollout(tmp_path):
     rollout = {"at": "300ms", "rolling_restart": {"nodes": "all", "down": "200ms", "pause": "9s"}}
     at_restart, settings = "(sleep 0.5; kill -9 $$) & true", {"restart": "100ms"}
-    runs = (stored(tmp_path, at_restart, [rollout], settings, defaults=number) for number in (6, 7))
-    assert [run.verdicts["servers-up"].valid for run in runs] == [True, False]
+    assert stored(tmp_path, at_restart, [rollout], settings).verdicts["servers-up"].valid is False
 
 
 @pytest.mark.parametrize("at_restart", ["exit 0", "[ -e failed ] || { touch failed; exit 1; }"])
@@ -88,18 +94,17 @@ def test_a_server_with_damaged_files_stays_exempt(tmp_path):
 
 @pytest.mark.parametrize("keys", [{}, {"record": "messages"}, {"final": {"wait": "100ms", "timeout": "300ms"}}])
 def test_the_wait_changes_nothing_but_the_verdict(tmp_path, keys):
-    """Defaults 6 have no wait."""
     settings = {"restart_within": "9s"}
-    old, new = (stored(tmp_path, "sleep 9999", [ROLLOUT], settings, defaults=number, **keys) for number in (6, 7))
-    assert (old.verdicts["servers-up"].valid, new.verdicts["servers-up"].valid) == (True, False)
-    assert old.metrics == new.metrics
-    before, after = old.recording(), new.recording()
+    unawaited, awaited = without_and_with_wait(tmp_path, "sleep 9999", [ROLLOUT], settings, **keys)
+    assert (unawaited.verdicts["servers-up"].valid, awaited.verdicts["servers-up"].valid) == (True, False)
+    assert unawaited.metrics == awaited.metrics
+    before, after = unawaited.recording(), awaited.recording()
     assert (before.end_ns, before.messages, list(before.history)) == (after.end_ns, after.messages, list(after.history))
 
 
 def test_a_run_that_need_not_wait_keeps_its_digest(tmp_path):
-    old, new = (stored(tmp_path, "true", [KILL], defaults=number).stored.summary for number in (6, 7))
-    assert old.digest == new.digest
+    unawaited, awaited = without_and_with_wait(tmp_path, "true", [KILL])
+    assert unawaited.stored.summary.digest == awaited.stored.summary.digest
 
 
 @pytest.mark.parametrize("keys", [{}, {"final": {"wait": "100ms", "timeout": "300ms"}}])

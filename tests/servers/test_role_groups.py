@@ -10,7 +10,7 @@ from support.requirements import skip_without
 from support.witnessed_run import experiment, server
 
 import splitbrain
-from splitbrain.actors.real.container import Probed
+from splitbrain.actors.real.agent_messages import Probed
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.cluster.processes.mistakes import WrongResult, as_role
 from splitbrain.experiments.measure.recording import Observed

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from splitbrain.cluster.processes.logs import crash_cause, excerpt, fatal_line, last_lines
+from splitbrain.cluster.processes.logs import crash_cause, excerpt, fatal_line
 from splitbrain.experiments.tools.search.counterexample.log_lines import LogLine, fatal_lines
 
 STACK = "".join(f"\tat org.example.Store.load(Store.java:{depth})\n" for depth in range(12))
@@ -101,11 +101,6 @@ def test_a_signal_is_the_cause_whatever_was_logged():
     assert cause_of(HARMLESS, -11) == "signal 11"
 
 
-def test_earlier_defaults_keep_the_excerpt_that_their_digests_cover():
-    output = f"{WRAPPED}{EXIT}".encode()
-    assert excerpt(output, quotes_exceptions=False) == last_lines(output)
-
-
 @pytest.mark.parametrize("before", ["", "INFO Ready\n"])
 @pytest.mark.parametrize("after", [0, 3, 6, 200])
 def test_an_uncaught_exception_is_shown_whatever_follows_it(before, after):
@@ -113,7 +108,6 @@ def test_an_uncaught_exception_is_shown_whatever_follows_it(before, after):
     log = before + trace + "closing a snapshot\n" * after
     assert "KeyError: gap" in cause_of(log)
     assert [line.text for line in fatal_lines(LogLine(0, 0, text) for text in log.splitlines())] == ["KeyError: gap"]
-    assert ("KeyError" in excerpt(log.encode(), may_be_distant=False)) == (after < 6)
 
 
 @given(
@@ -126,7 +120,6 @@ def test_an_uncaught_exception_is_shown_whatever_follows_it(before, after):
 def test_the_line_above_a_stack_is_the_exception_whatever_its_name(line, before, second_stack, fields):
     log = f"{before}{line}\n{NODE_STACK}{second_stack}" + "  field: false,\n" * fields + "}\n\nNode.js v20.1.0\n"
     assert fatal_line(excerpt(log.encode())) == line
-    assert line not in excerpt(log.encode(), needs_name=True).splitlines()
 
 
 def test_an_indented_sentence_is_no_stack():

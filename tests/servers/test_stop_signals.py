@@ -47,7 +47,7 @@ def test_other_texts_are_no_signals(text):
     ("named", "is_used", "sent"),
     [("SIGINT", True, 2), ("", True, 15), ("SIGINT", False, 15), ("SIGHALT", False, 15)],
 )
-def test_the_signal_is_the_images_if_it_names_one_and_the_defaults_use_it(tmp_path, named, is_used, sent):
+def test_the_signal_is_the_images_if_it_names_one_and_the_settings_use_it(tmp_path, named, is_used, sent):
     written_bundle(tmp_path, stop_signal=named)
     settings = ServerSettings(image=str(tmp_path), image_stop_signal=is_used)
     assert stop_signal_of(read_bundle(str(tmp_path)), settings) == sent
@@ -76,19 +76,20 @@ def test_the_child_of_a_shell_gets_the_signal_unless_the_shell_is_known_to_trap_
     assert list(receivers(1, sent, statuses)) == expected
 
 
-def stopped(folder, stop_signal, run, clock="virtual", **keys):
+def stopped(folder, stop_signal, run, clock="virtual", **settings):
     """Whether the server was killed at the end of its grace period, and its log. The run must be ok."""
     add_programs(written_bundle(folder / "bundle", stop_signal=stop_signal), "sleep", "env")
     (folder / "client.py").write_text(CLIENT)
+    server = {"image": "bundle", "run": run, "client": "client.py:Client", "clock": clock} | settings
     document = {
         "name": "stop",
         "cluster": {"nodes": 1},
-        "system": {"server": {"image": "bundle", "run": run, "client": "client.py:Client", "clock": clock}},
+        "system": {"server": server},
         "workload": {"register": {"rate": "5/s", "mix": {"write": "100%"}}},
         "duration": f"{GRACE_S + 2}s",
         "chaos": [{"at": "1s", "rolling_restart": {"nodes": "all", "down": "100ms", "grace": f"{GRACE_S}s"}}],
     }
-    (folder / "stop.yaml").write_text(json.dumps(document | keys))
+    (folder / "stop.yaml").write_text(json.dumps(document))
     said = run_unprivileged("run", "stop.yaml", folder=folder)
     assert said.code == 0, said
     with duckdb.connect() as database:
@@ -108,8 +109,8 @@ def test_a_server_that_ignores_sigterm_is_ended_by_the_images_signal(tmp_path, c
 
 
 @needs("virtual-servers")
-@pytest.mark.parametrize(("defaults", "got"), [(7, "TERM"), (8, "USR1")])
-def test_earlier_defaults_send_sigterm(tmp_path, defaults, got):
+@pytest.mark.parametrize(("is_used", "got"), [(False, "TERM"), (True, "USR1")])
+def test_the_setting_chooses_between_the_images_signal_and_sigterm(tmp_path, is_used, got):
     run = "trap 'echo TERM; exit' TERM; trap 'echo USR1; exit' USR1; while sleep 0.1; do :; done"
-    _, log = stopped(tmp_path, "SIGUSR1", run, defaults=defaults)
+    _, log = stopped(tmp_path, "SIGUSR1", run, image_stop_signal=is_used)
     assert [word for word in log.split() if word in ("TERM", "USR1")] == [got]

@@ -8,7 +8,7 @@ from support.command import splitbrain
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.errors import outcome_of
-from splitbrain.actors.real.container import Invocation
+from splitbrain.actors.real.agent_messages import Invocation
 from splitbrain.actors.request import Command
 from splitbrain.cluster.processes.agent import Agent, AgentSpec
 from splitbrain.servers import Connection, Refused

@@ -1,8 +1,9 @@
-"""Up to defaults 6, a run that is too short to judge a server's restart passes, and says so."""
+"""A run that has not waited for a restart, and is too short to judge it, passes and says so."""
 
 import pytest
 from support.command import splitbrain
 from support.requirements import skip_without
+from support.restart_wait import without_restart_wait
 from support.shell_servers import write_experiment
 
 from splitbrain import run
@@ -17,11 +18,12 @@ def file(tmp_path):
     """Both servers restart, and n2 hangs. Its probe fails, since the file `up` is gone."""
     command = "[ ! -e ran ] || [ $NAME = n1 ] || exec sleep 1000; touch ran up; sleep 0.3; rm up; sleep 1000"
     chaos = [{"at": "1s", "kill": {"nodes": "all"}, "for": "100ms", "max_affected": "all"}]
-    return write_experiment(tmp_path, command, {"clock": "virtual"}, chaos=chaos, defaults=6)
+    return write_experiment(tmp_path, command, {"clock": "virtual"}, chaos=chaos)
 
 
 def test_a_pass_names_the_server_that_hangs(file):
-    (result,) = run(file, store=file.parent / "runs").runs
+    with without_restart_wait():
+        (result,) = run(file, store=file.parent / "runs").runs
     assert result.ok
     assert "n2 did not finish restarting" in result.untested
     assert result.check().untested == result.untested

@@ -14,7 +14,8 @@ from support.stepper import new_node
 from splitbrain.actors.real.addresses import NETMASK, address_of
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.processes import device
-from splitbrain.cluster.processes.virtual.network import KINDS, NodeNetwork
+from splitbrain.cluster.processes.virtual.network import NodeNetwork
+from splitbrain.cluster.processes.virtual.socket_frames import KINDS
 from splitbrain.cluster.processes.virtual.stepper import EXITED, OUTPUT, exit_code
 
 PARTITION = b"PARTITION"

@@ -6,7 +6,7 @@ import os
 from contextlib import closing, suppress
 from pathlib import Path
 from socket import gethostname
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.actors.errors import Refused
 from splitbrain.actors.real.connection import Connection
@@ -32,13 +32,12 @@ class EtcdMember(Connection):
     """The counterpart of `EtcdOperator`. Its working folder is the server's."""
 
     functions = FUNCTIONS
-    _gateway_type: ClassVar[type[Gateway]] = Gateway
 
     def __init__(self, address: str, settings: EtcdSettings, timeout_s: float) -> None:
         if not Path(SCRIPT_FILE).exists():  # a voter would look like a spare server
             raise FileNotFoundError("its folder is not set up yet")
         self._address = address
-        self._gateway = self._gateway_type(address, timeout_s)
+        self._gateway = Gateway(address, timeout_s)
 
     def role(self) -> tuple[Role, int] | None:
         """None if it is not a member. `maintenance/status` won't do: it can show a new leader with the old term."""
@@ -54,7 +53,7 @@ class EtcdMember(Connection):
         if Path(MEMBER_FOLDER).exists():
             return bool(_members(self._gateway))
         for name in set(os.environ["SERVERS"].split()) - {gethostname()}:
-            with suppress(OSError), closing(self._gateway_type(name, JOIN_TIMEOUT_S)) as gateway:
+            with suppress(OSError), closing(Gateway(name, JOIN_TIMEOUT_S)) as gateway:
                 if "name" in _listed(gateway).get(peer_url(self._address), {}):
                     return False
         return True
@@ -96,7 +95,7 @@ class EtcdMember(Connection):
     def _join(self, others: tuple[str, ...]) -> None:
         """If the cluster lists this server, create its folder, for which its script waits."""
         own = peer_url(self._address)
-        if not Path(MEMBER_FOLDER).exists() and (members := _members_with(own, others, self._gateway_type)):
+        if not Path(MEMBER_FOLDER).exists() and (members := _members_with(own, others)):
             from splitbrain.cluster.processes.disk.model import Disk  # imported late: few servers join
 
             urls = {member.get("name", member["ID"]): url for url, member in members.items() if url != own}
@@ -118,14 +117,14 @@ def _listed(gateway: Gateway) -> dict[str, Any]:
     return {member["peerURLs"][0]: member for member in gateway.post("cluster/member/list")["members"]}
 
 
-def _members_with(url: str, addresses: tuple[str, ...], gateway_type: type[Gateway]) -> dict[str, Any]:
+def _members_with(url: str, addresses: tuple[str, ...]) -> dict[str, Any]:
     """The first member list of these servers that has `url`; empty if there is none.
 
     For a member that has never started, the list may be stale, since the cluster may need it for a quorum. One that
     has started was either removed or wiped, and only a current list shows which.
     """
     for address in addresses:
-        with suppress(OSError), closing(gateway_type(address, JOIN_TIMEOUT_S)) as gateway:
+        with suppress(OSError), closing(Gateway(address, JOIN_TIMEOUT_S)) as gateway:
             if url in (members := _listed(gateway)) and ("name" not in members[url] or url in _members(gateway)):
                 return members
     return {}

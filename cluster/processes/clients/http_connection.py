@@ -1,104 +1,118 @@
-"""The connection of a `client` that maps functions to HTTP requests. `http_client.py` serves earlier defaults."""
+"""The connection of a `client` that maps functions to HTTP requests.
 
-import select
-from contextlib import ExitStack, closing
+It follows the redirects that lead to its own server (RFC 9110, 10.2.2 and 15.4). It only reports the others:
+`HttpClient` knows which hosts are servers of the service, and passes the operation on to a connection to that one.
+"""
+
+import time
+from http import HTTPStatus
+from string import punctuation
 from typing import Any
+from urllib.parse import quote, urljoin, urlsplit
 
-from splitbrain.actors.real.agent_messages import HttpResult
-from splitbrain.actors.real.connection import Connection, ErrorReply
+from splitbrain.actors.real.agent_messages import HttpResult, Relocated
 from splitbrain.actors.real.http_replies import (
+    READ_REDIRECTS,
     REDIRECTS,
     HttpReply,
     NoValue,
-    ReportedRole,
     beginning_of,
     host_in,
     is_good,
     result_of,
-    role_in,
 )
-from splitbrain.actors.real.http_requests import (
-    PORT,
-    READY,
-    ROLE,
-    follows_redirects,
-    has_role_request,
-    request_for,
-    template_of,
-)
+from splitbrain.actors.real.http_requests import PORT, HttpRequest, follows_redirects, request_for, template_of
 from splitbrain.cluster.processes.clients.http_exchange import Exchange
+from splitbrain.cluster.processes.clients.http_probe import HttpProbe
 from splitbrain.cluster.processes.mistakes import WrongResult, as_value
 
-HEALTH_CHECKS = 3  # that are sent within a server's time limit, if none is answered
 HOSTS_FILE = "/etc/hosts"  # in a container, it has the names of the run
 
 
-class StrictHttpConnection(Connection):
-    """Probes a server, or sends it one request. With `whole_redirects`, `http_redirects.py` replaces `invoke`."""
+class HttpConnection(HttpProbe):
+    """Sends an operation's requests to one server, all within the operation's time limit."""
 
     _is_reusable = False
 
-    def __init__(self, address: str, settings: Any, timeout_s: float) -> None:
-        self._address, self._settings, self._client = address, settings, settings.client
-        self._timeout_s = timeout_s
-        self._exchange = Exchange(address, self._client[PORT], timeout_s)
-
     def invoke(self, function: str, key: str, value: Any) -> HttpResult | None:
-        """The result of the whole reply; None if the connection has ended before it."""
+        """The result of the last reply; None if a connection has ended before it."""
+        deadline_s, port = time.monotonic() + self._timeout_s, self._client[PORT]
+        relocated = value if isinstance(value, Relocated) else Relocated(value)
+        first_request = request_for(self._client, function, {"key": key, "value": relocated.value})
+        first_url = f"http://{self._address}:{port}{first_request.target}"
+        is_read = relocated.value is None
         try:
-            self._exchange.send(request_for(self._client, function, {"key": key, "value": value}))
-            reply = self._exchange.receive()
+            while True:
+                self._exchange.send(_relocated_request(first_request, relocated))
+                reply = self._exchange.receive()
+                result = self._result_of(reply, function, key, is_read=is_read)
+                if not self._is_followed(reply.status, function, is_read=is_read):
+                    return result
+                result = result._replace(body=beginning_of(f"Location: {reply.location}".encode()))
+                url = _resolved(reply, relocated.urls[-1] if relocated.urls else first_url)
+                if url is None or (host := host_in(url, port)) is None:
+                    return result
+                relocated, addresses = _followed(relocated, reply.status, url), _addresses_of(host)
+                if self._address not in addresses:
+                    return result._replace(redirect_host=addresses[0], relocated=relocated)
+                if relocated.is_loop:
+                    return result
+                self._reconnect(deadline_s)
         except ConnectionError:
             return None
+
+    def _result_of(self, reply: HttpReply, function: str, key: str, *, is_read: bool) -> HttpResult:
         try:
-            result = result_of(reply, template_of(self._client, function), function, key=key, is_read=value is None)
+            result = result_of(reply, template_of(self._client, function), function, key=key, is_read=is_read)
         except NoValue as error:
             raise WrongResult(f"the server answered {function} with {beginning_of(reply.body)}; {error}") from None
-        if result.error and reply.status in REDIRECTS and follows_redirects(self._client):
-            host, quoted = host_in(reply.location, self._client[PORT]), f"Location: {reply.location}".encode()
-            return result._replace(body=beginning_of(quoted), redirect_host=host and _listed_address(host))
         return result._replace(value=as_value(result.value))
 
-    def role(self) -> ReportedRole | None:
-        if not has_role_request(self._client):
-            return None
+    def _is_followed(self, status: int, function: str, *, is_read: bool) -> bool:
+        is_final = is_good(status, template_of(self._client, function), is_read=is_read)
+        is_redirect = status in REDIRECTS or (is_read and status in READ_REDIRECTS)
+        return follows_redirects(self._client) and is_redirect and not is_final
+
+    def _reconnect(self, deadline_s: float) -> None:
         self.close()  # or it would occupy a server that has one thread
-        with closing(Exchange(self._address, self._client[PORT], self._timeout_s)) as exchange:
-            exchange.send(request_for(self._client, ROLE, {}))
-            return role_in(exchange.receive(), self._client[ROLE])
-
-    def is_ready(self) -> bool:
-        self.close()  # or it would occupy a server that has one thread
-        if READY in self._client:
-            reply = self._check_health()
-            if not is_good(reply.status, template_of(self._client, READY), is_read=True):
-                raise ErrorReply(f"HTTP {reply.status} {beginning_of(reply.body)}".strip())
-        return True
-
-    def close(self) -> None:
-        self._exchange.close()
-
-    def _check_health(self) -> HttpReply:
-        """The first reply to the health check, however slow. A starting server may ignore one, so more follow."""
-        shorter_s, longer_s = sorted((self._settings.ready_within_ns / 1e9, self._settings.restart_within_ns / 1e9))
-        pause_s = shorter_s / HEALTH_CHECKS
-        waiting: list[Exchange] = []
-        with ExitStack() as stack:
-            while len(waiting) * pause_s < longer_s:
-                waiting.append(stack.enter_context(closing(Exchange(self._address, self._client[PORT], longer_s))))
-                waiting[-1].send(request_for(self._client, READY, {}))
-                if answered := select.select(waiting, (), (), pause_s)[0]:
-                    return answered[0].receive()
-        raise TimeoutError("the health check got no reply")
+        if (left_s := deadline_s - time.monotonic()) <= 0:
+            raise TimeoutError("timed out")
+        self._exchange = Exchange(self._address, self._client[PORT], left_s)
 
 
-def _listed_address(host: str) -> str:
-    """The only address of a name of the run; any other host as it is."""
-    addresses = addresses_of(host)
-    return addresses[0] if len(addresses) == 1 else host
+def _resolved(reply: HttpReply, base_url: str) -> str | None:
+    """The URL that a reply's `Location` means; None if it is missing or malformed."""
+    try:
+        return urljoin(base_url, quote(reply.location, safe=punctuation)) if reply.location else None
+    except ValueError:
+        return None
 
 
-def addresses_of(host: str) -> list[str]:
+def _addresses_of(host: str) -> list[str]:
     """The addresses of a name of the run; any other host as it is. A resolver would query name servers."""
     with open(HOSTS_FILE, encoding="utf-8") as lines:
         return [words[0] for line in lines if host in (words := line.lower().split())[1:]] or [host]
+
+
+def _followed(relocated: Relocated, status: int, url: str) -> Relocated:
+    return Relocated(
+        relocated.value,
+        (*relocated.urls, url),
+        is_get=relocated.is_get or status == HTTPStatus.SEE_OTHER,
+        may_have_run=relocated.may_have_run or status in READ_REDIRECTS,
+    )
+
+
+def _relocated_request(request: HttpRequest, relocated: Relocated) -> HttpRequest:
+    """Only a 303 changes the method. A 301 or 302 may do so too, but a read by POST would then lose its query."""
+    if not relocated.urls:
+        return request
+    url = urlsplit(relocated.urls[-1])
+    target = url.path or "/"
+    if url.query:
+        target += f"?{url.query}"
+    headers = {"Host": url.netloc.rpartition("@")[2]} | request.headers
+    if not relocated.is_get or request.method == "HEAD":
+        return HttpRequest(request.method, target, request.body, headers)
+    headers = {name: text for name, text in headers.items() if not name.startswith("Content-")}
+    return HttpRequest("GET", target, None, headers)

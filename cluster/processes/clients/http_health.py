@@ -7,11 +7,11 @@ from contextlib import closing
 
 from splitbrain.actors.real.http_replies import ReportedRole, beginning_of, is_good, role_in
 from splitbrain.actors.real.http_requests import PORT, ROLE, request_for
-from splitbrain.cluster.processes.clients.http_connection import StrictHttpConnection
 from splitbrain.cluster.processes.clients.http_exchange import Exchange
+from splitbrain.cluster.processes.clients.http_probe import HttpProbe
 
 
-class HealthCheckedHttpConnection(StrictHttpConnection):
+class HealthCheckedHttpProbe(HttpProbe):
     """An error status in reply to `role` means that the server has no role, and does not keep it from being ready."""
 
     def role(self) -> ReportedRole | None:

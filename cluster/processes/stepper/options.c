@@ -7,8 +7,8 @@
 struct options options;
 
 [[noreturn]] static void exit_with_usage(void) {
-    fputs("usage: lockstep [-stij] SEED PROGRAM [ARGUMENT...]\n"
-          "       lockstep [-stijfr] [-w SHARED_PATH]... -n HOST_NAME -a ADDRESS -h HOSTS SEED [PATH_IN_NODE "
+    fputs("usage: lockstep [-tj] SEED PROGRAM [ARGUMENT...]\n"
+          "       lockstep [-tjfr] [-w SHARED_PATH]... -n HOST_NAME -a ADDRESS -h HOSTS SEED [PATH_IN_NODE "
           "PATH_ON_MACHINE]...\n",
           stderr);
     exit(2);
@@ -17,10 +17,8 @@ struct options options;
 void parse_options(int count, char **arguments) {
     options.hosts = "";
     options.shared = (const char **)allocate(count * sizeof *options.shared);
-    for (int option; (option = getopt(count, arguments, "+stijfrw:n:a:h:")) != -1;) {
-        if (option == 's') options.shuffles_threads = true;
-        else if (option == 't') options.traces = true;
-        else if (option == 'i') options.stops_end_waits = true;
+    for (int option; (option = getopt(count, arguments, "+tjfrw:n:a:h:")) != -1;) {
+        if (option == 't') options.traces = true;
         else if (option == 'j') options.keeps_java_arguments = true;
         else if (option == 'f') options.has_strict_files = true;
         else if (option == 'r') options.has_image = true;

@@ -5,9 +5,7 @@
 
 struct options {
     uint64_t seed;
-    bool shuffles_threads; /* the seed chooses among the threads that can run; otherwise they form a queue */
     bool traces;           /* each trapped call is printed on standard error */
-    bool stops_end_waits;  /* the setting `pause_interrupts_waits` */
     bool is_node;
     bool has_strict_files; /* the setting `strict_files` */
     bool has_image;        /* a node's server runs in one */

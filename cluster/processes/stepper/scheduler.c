@@ -168,20 +168,21 @@ static bool draw_one_in(int count) {
     return next_random(&state) % count == 0;
 }
 
-/* Runs a thread until it waits or ends. If threads are shuffled, one that it starts or wakes may overtake it. */
+/* Runs a thread until it waits or ends. A thread that it starts or wakes may overtake it. */
 static void run(struct thread *thread) {
     SHARED->free_reads = thread->process->free_reads;
     while (can_run(thread)) {
         free_dead_threads();
         count_stop(thread);
         if (thread->handler) continue_call(thread);
-        else if (run_to_stop(thread) && options.shuffles_threads && draw_one_in(OVERTAKE_ODDS)) break;
+        else if (run_to_stop(thread) && draw_one_in(OVERTAKE_ODDS)) break;
     }
     thread->process->free_reads = SHARED->free_reads;
     /* Nothing else may run until all threads of a dying process have ended, and its files are closed. */
     if (thread->is_dead && thread->call != SYS_exit) reap_process(thread->process->pid);
 }
 
+/* The seed chooses among the threads that can run. */
 static struct thread *next_to_run(void) {
     if (is_halted) return NULL;
     struct thread *next = NULL;
@@ -189,7 +190,7 @@ static struct thread *next_to_run(void) {
     FOR_EACH_THREAD(thread) {
         if (!can_run(thread)) continue;
         count++;
-        if (!next || (options.shuffles_threads ? draw_one_in(count) : thread->turn < next->turn)) next = thread;
+        if (!next || draw_one_in(count)) next = thread;
     }
     return next;
 }

@@ -26,7 +26,7 @@ class VirtualControl(SimControl):
 
     def __init__(self, loop: SimLoop, cluster: VirtualCluster) -> None:
         super().__init__(loop)
-        self.shell = Shell(self, loop.publish, real_primitives.with_strict_fsync(loop.setup))
+        self.shell = Shell(self, loop.publish)
         cluster.on_event = self.shell.observe
         self._cluster, self._containers = cluster, cluster.containers
         self._paused_ns: dict[NodeId, int] = {}  # when each pause began

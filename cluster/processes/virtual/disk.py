@@ -63,7 +63,6 @@ class NodeDisk:
         """`root` is the node's `/`, `send` queues a frame for its stepper, and `seed` draws the times of syncs."""
         settings = settings or RealSettings(disk_size=0)
         self.model = Disk(root / "run/node", names=names_mode(settings))  # it does nothing before its `track`
-        self.is_strict = settings.strict_fsync
         self._fsync_ns, self._rng = fsync_ns, Random(seed)
         self.delayed = self.failed = 0  # the syncs that faults have reached
         self.on_affected: Callable[[DiskCallFault], None] = lambda _: None  # called if a fault delays or fails a call
@@ -97,8 +96,7 @@ class NodeDisk:
         """Begin a sync, or take note of a write or of its error."""
         if kind == NO_SPACE:
             self.on_affected("disk_full")
-            if self.is_strict:
-                self.excuse_exit(now_ns)
+            self.excuse_exit(now_ns)
             return
         if kind == WRITTEN:
             self._note_write(key, range(*OFFSETS.unpack(data)))
@@ -118,7 +116,7 @@ class NodeDisk:
             self.failed += 1
             self.on_affected("failed_fsync")
         self._syncs[key] = Sync(now_ns + usual_ns + extra_ns, fails, Scope(scope), descriptor, inode)
-        if fails and self.is_strict:
+        if fails:
             self._fail(self._syncs[key])
         self.time_out(now_ns)
 

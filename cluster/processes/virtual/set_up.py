@@ -19,7 +19,7 @@ from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.processes.init import version_text
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
 from splitbrain.cluster.processes.start_order import system_of
-from splitbrain.cluster.processes.virtual import network
+from splitbrain.cluster.processes.virtual import network, socket_frames
 from splitbrain.cluster.processes.virtual.container import BOOT_DATE_NS, VirtualContainer, new_stepper
 from splitbrain.cluster.processes.virtual.disk import NodeDisk
 from splitbrain.cluster.processes.virtual.environment import Environment, environment_of, with_fixed_paths
@@ -131,7 +131,7 @@ def _run(stepper: NodeStepper, node: NodeId, command: str, settings: RealSetting
                 status = exit_code(data)
             elif kind == WRITE_REFUSED:  # the server's own node reports it
                 return None
-            elif kind in network.KINDS:
+            elif kind in socket_frames.KINDS:
                 sockets.on_frame(kind, key, data, now_ns)
             else:
                 disk.on_frame(kind, key, data, now_ns)

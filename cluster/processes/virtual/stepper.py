@@ -47,7 +47,6 @@ class NodeStepper:
         environment: Mapping[str, str],
         mounts: Mapping[str, str] | None = None,
         shared_paths: Sequence[str] | None = None,
-        stops_end_waits: bool = True,
         java_batch: bool = True,
         has_image: bool = False,
         binary: Path = LOCKSTEP,
@@ -62,18 +61,16 @@ class NodeStepper:
             environment: all variables of its commands.
             mounts: a path in the node -> the file or folder of the machine that it shows.
             shared_paths: what guarded commands may change on the machine; None: as without `strict_files`.
-            stops_end_waits: whether SIGSTOP affects waits as on Linux; otherwise all go on after SIGCONT.
             java_batch: whether each JVM gets -Xbatch.
             has_image: whether its commands may enter an image.
             binary: the stepper's executable.
         """
-        flags = "-st" if os.environ.get("SPLITBRAIN_TRACE_CALLS") else "-s"
-        flags += "i" * stops_end_waits
-        flags += "" if java_batch else "j"
-        flags += "r" if has_image else ""
+        flags = ["-t"] if os.environ.get("SPLITBRAIN_TRACE_CALLS") else []
+        flags += [] if java_batch else ["-j"]
+        flags += ["-r"] if has_image else []
         paths = [path for pair in (mounts or {}).items() for path in pair]
         strict = [] if shared_paths is None else ["-f", *(f"-w{path}" for path in shared_paths)]
-        command = [str(binary), flags, *strict, "-n", name, "-a", address, "-h", hosts, str(seed), *paths]
+        command = [str(binary), *flags, *strict, "-n", name, "-a", address, "-h", hosts, str(seed), *paths]
         self._process = subprocess.Popen(
             command, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env={}, process_group=0
         )

@@ -31,7 +31,7 @@ class LiveControl(Control):
 
     def __init__(self, setup: Setup, fleet: Fleet, *, publish: Publish, clock: Callable[[], int]) -> None:
         super().__init__(setup.topology, setup.density)
-        self.shell = Shell(self, publish, real_primitives.with_strict_fsync(setup))
+        self.shell = Shell(self, publish)
         self.restarts = Restarts(setup.topology, publish, clock)
         self._setup = setup
         self._fleet = fleet

@@ -36,10 +36,11 @@ from splitbrain.cluster.ray_fabric.hosts.handler_output import output_files
 from splitbrain.cluster.ray_fabric.hosts.host import HostReport
 from splitbrain.cluster.ray_fabric.hosts.host_plan import Home
 from splitbrain.cluster.ray_fabric.load_factor import scaled_by_load
-from splitbrain.cluster.ray_fabric.payload import Payload, unpack
+from splitbrain.cluster.ray_fabric.payload import unpack
 from splitbrain.cluster.ray_fabric.socket import Inbox, Waker, allow_connections, new_keys
 from splitbrain.cluster.start_time import wall_time_ns
 from splitbrain.cluster.user_class import user_frame
+from splitbrain.cluster.user_payload import Payload
 
 HEAD_START_NS = 150_000_000  # from "all hosts are ready" to the start of the run
 MEASURE_CLOCKS_EVERY_NS = 5_000_000_000
@@ -258,7 +259,7 @@ class RunCoordinator:
                 self._run_until(self._now_ns() + POLL_EVERY_NS)
             end_ns = self._now_ns() + self.setup.drain_ns + self._director.extra_drain_ns
             self._run_until(end_ns)
-            if self.setup.has_containers and self.setup.awaits_restarts and self._is_running():
+            if self.setup.has_containers and self._is_running():
                 self._await_restarts()
         except Exception as error:
             self._fleet.fail(_in_one_line(error))

@@ -36,8 +36,9 @@ from splitbrain.cluster.ray_fabric.hosts.host_loop import BootState
 from splitbrain.cluster.ray_fabric.hosts.host_plan import Home, HostPlan
 from splitbrain.cluster.ray_fabric.load_factor import scaled_by_load
 from splitbrain.cluster.ray_fabric.offset import Offset, offset_of
-from splitbrain.cluster.ray_fabric.payload import Payload, Sent, pack
+from splitbrain.cluster.ray_fabric.payload import Sent, pack
 from splitbrain.cluster.ray_fabric.socket import Keys
+from splitbrain.cluster.user_payload import Payload
 
 START_TIMEOUT_S = 60.0
 CALL_TIMEOUT_S = 20.0

@@ -11,7 +11,7 @@ from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.ray_fabric.coordination.placement import HostPlacement
 from splitbrain.cluster.ray_fabric.hosts.host import HostInfo
 from splitbrain.cluster.ray_fabric.offset import Offset
-from splitbrain.cluster.ray_fabric.startup.cluster_start import last_line
+from splitbrain.cluster.ray_fabric.startup.ray_init import last_line
 
 
 class HostSlot:

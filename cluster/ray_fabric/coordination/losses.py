@@ -19,9 +19,9 @@ from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, NodeS
 from splitbrain.cluster.ray_fabric.coordination.control import LiveControl
 from splitbrain.cluster.ray_fabric.coordination.fleet import Fleet
 from splitbrain.cluster.ray_fabric.coordination.host_slot import HostSlot
-from splitbrain.cluster.ray_fabric.coordination.restarts import Publish as Publish
+from splitbrain.cluster.ray_fabric.coordination.restarts import Publish
 from splitbrain.cluster.ray_fabric.host_monitor import AWAY_AFTER_NS
-from splitbrain.cluster.ray_fabric.startup.cluster_start import last_line
+from splitbrain.cluster.ray_fabric.startup.ray_init import last_line
 
 OUTAGE = "outage"
 FIRST_NUMBER = 1_000_000  # the controller counts its own injections from 0

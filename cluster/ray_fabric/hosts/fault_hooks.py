@@ -34,8 +34,7 @@ class FaultHooks:
         settings, faults = self._settings, self._faults
         spec = spec._replace(disk_size=settings.disk_size, watches_names=not faults.isdisjoint((POWER_LOSS, "wipe")))
         if POWER_LOSS in faults:
-            tracks_writes = settings.strict_fsync and "failed_fsync" in faults
-            spec = spec._replace(names=names_mode(settings), tracks_writes=tracks_writes)
+            spec = spec._replace(names=names_mode(settings), tracks_writes="failed_fsync" in faults)
             spec = spec._replace(tracks_syncs=True, environment=spec.environment | {"SPLITBRAIN_TRACKS_SYNCS": "1"})
         if spec.tracks_syncs or faults.intersection(FSYNC_FAULTS):
             spec = spec._replace(sync_file=(file := spec.folder.with_suffix(".syncs")))
@@ -80,5 +79,5 @@ class FaultHooks:
         if self.syncs is None:
             return None
         since_ns = max(container.started_ns, time.monotonic_ns() - EXIT_AFTER_FAILED_SYNC_NS)
-        is_recent = self._settings.strict_fsync and self.syncs.failed_ns > since_ns and not container.is_terminated
+        is_recent = self.syncs.failed_ns > since_ns and not container.is_terminated
         return disk_failure(self.syncs, impairments, recent_failure="fsync failed" if is_recent else None)

@@ -37,8 +37,9 @@ from splitbrain.cluster.ray_fabric.hosts.remote_folder import leave
 from splitbrain.cluster.ray_fabric.hosts.steered_loop import SteeredLoop
 from splitbrain.cluster.ray_fabric.memory import spares_that_fit
 from splitbrain.cluster.ray_fabric.offset import ClockServer
-from splitbrain.cluster.ray_fabric.payload import Payload, unpack
+from splitbrain.cluster.ray_fabric.payload import unpack
 from splitbrain.cluster.ray_fabric.socket import Outbox, allow_connections
+from splitbrain.cluster.user_payload import Payload
 from splitbrain.cluster.user_state import roots_of
 
 CATCH_UP_S, LOOK_EVERY_S = 5.0, 0.1

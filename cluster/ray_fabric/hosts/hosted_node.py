@@ -268,7 +268,7 @@ class HostedNode:
             address=address_of(self.id),
             netmask=NETMASK,
             mtu=settings.mtu,
-            hosts=hosts_file(self._loop.setup, self.id),
+            hosts=hosts_file(self._loop.setup.topology, self.id),
             folder=self.folder,
             is_wiped=self._loop.damages.get(self.id) == "wiped",
             setup=commands.setup,

@@ -43,7 +43,7 @@ class SteeredLoop(HostLoop):
         self._since_ns: int | None = None  # since when the loop has waited for the next turn
         self._wants_end = False
         self._patience_ns = scaled_by_load(TURN_TIMEOUT_NS)
-        self._inspector = InvariantChecker(self.setup.topology, self.publish, is_strict=self.setup.strict_invariants)
+        self._inspector = InvariantChecker(self.setup.topology, self.publish)
 
     def _begin(self, origin_ns: int) -> None:
         local_nodes = frozenset(self.starts)

@@ -30,7 +30,7 @@ from splitbrain.cluster.ray_fabric.startup import join_errors, ray_init, ray_pro
 from splitbrain.cluster.ray_fabric.startup.join_errors import CLIENT
 from splitbrain.cluster.ray_fabric.startup.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
 from splitbrain.cluster.ray_fabric.startup.process_state import restoring_process
-from splitbrain.cluster.ray_fabric.startup.ray_init import last_line as last_line
+from splitbrain.cluster.ray_fabric.startup.ray_init import last_line
 from splitbrain.cluster.ray_fabric.startup.ray_internals import private, replaced
 from splitbrain.cluster.ray_fabric.startup.reaper import MARK, dismiss, start_reaper
 from splitbrain.cluster.ray_fabric.thread_limit import refuse_too_many_threads

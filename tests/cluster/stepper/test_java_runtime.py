@@ -74,9 +74,9 @@ def test_another_program_of_that_name_keeps_its_arguments():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("defaults", "in_background"), [(5, "true"), (6, "false")])
+@pytest.mark.parametrize(("java_batch", "in_background"), [(False, "true"), (True, "false")])
 @pytest.mark.parametrize("kind", ["server", "program"])
-def test_only_files_with_earlier_defaults_compile_in_the_background(tmp_path, kind, defaults, in_background):
+def test_java_compiles_in_the_background_only_without_java_batch(tmp_path, kind, java_batch, in_background):
     check = f"java {PRINT_FLAGS} | grep ' BackgroundCompilation *= {in_background}' >&2"
     if kind == "server":
         run = f"{check} && exec $PYTHON -m http.server 8000"
@@ -87,7 +87,8 @@ def test_only_files_with_earlier_defaults_compile_in_the_background(tmp_path, ki
         (tmp_path / "start.sh").write_text(f"{check} && exec {sys.executable} {tmp_path}/echo.py")
         settings = {"command": f"sh {tmp_path}/start.sh"}
         workload = {"echo": {"rate": "10/s"}}
-    experiment = {"name": "java", "defaults": defaults, "cluster": {"nodes": 1}, "duration": "1s", "workload": workload}
-    result = splitbrain.run(experiment | {"system": {kind: settings | {"clock": "virtual"}}}, store=tmp_path / "runs")
+    experiment = {"name": "java", "cluster": {"nodes": 1}, "duration": "1s", "workload": workload}
+    settings |= {"clock": "virtual", "java_batch": java_batch}
+    result = splitbrain.run(experiment | {"system": {kind: settings}}, store=tmp_path / "runs")
     assert result.ok
     assert result.runs[0].metrics["availability"] == 1

@@ -86,7 +86,7 @@ static bool print_stat(FILE *out, pid_t tid) {
     return true;
 }
 
-/* Entrypoints that switch users read these. Outside an image, the lines would change the digests of stored runs. */
+/* Entrypoints that switch users read these, so only a node with an image has the lines. */
 static const char CAPABILITIES[] = "CapInh:\t0000000000000000\nCapPrm:\t0000000000000000\nCapEff:\t0000000000000000\n"
                                    "CapBnd:\t000001ffffffffff\nCapAmb:\t0000000000000000\n";
 

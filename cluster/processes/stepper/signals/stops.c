@@ -62,8 +62,8 @@ void set_stopped(struct thread *receiver, bool is_stopped) {
             thread->state == INTERRUPTIBLE && (thread->call == SYS_wait4 || thread->call == SYS_waitid);
         if (waits_for_child && thread->process->pid == process->parent) wake(thread, BY_EVENT);
     }
-    if (options.stops_end_waits && is_stopped) stop_waits(process);
-    if (options.stops_end_waits && !is_stopped) continue_waits(process);
+    if (is_stopped) stop_waits(process);
+    else continue_waits(process);
     note_signal(process->parent, 0);
 }
 

@@ -32,8 +32,6 @@ class _Transactions(MultiKeyWorkload, frozen=True):
     read_type: ClassVar[Any]
     read_rule: ClassVar[str]
 
-    final_read: bool = True  # whether a final phase reads at each server: all lists, or the first registers
-
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         keys = self.keys(rng, self._writes_until(unique))
         first = (unique - 1) * self.max_txn_length + 1
@@ -49,7 +47,7 @@ class _Transactions(MultiKeyWorkload, frozen=True):
 
     def final_calls(self) -> Iterable[Call]:
         steps: Any = tuple(("r", key, None) for key in range(min(self.key_count, self.max_txn_length)))
-        return [Call("txn", "", steps)] if self.final_read else []
+        return [Call("txn", "", steps)]
 
     def request(self, command: Command) -> Body:
         return {"type": "txn", "txn": command.value}
@@ -79,8 +77,6 @@ class TxnListAppend(_Transactions, frozen=True):
     read_rule: ClassVar = "a read must return a list of the numbers that were appended, or null"
 
     def _final_calls_after(self, unique: int) -> Iterable[Call]:
-        if not self.final_read:
-            return self.final_calls()
         return transactions_reading(self._keys_until(self._writes_until(unique)), self.max_txn_length)
 
 
