@@ -255,7 +255,7 @@ def test_a_location_is_reported_and_never_connected_to(server, *, scheme, user, 
         with closing(connection_with(server, follow_redirects=True)) as connection:
             result = connection.invoke("read", "k", None)
         assert not select.select([listener], (), (), 0)[0]
-    names_host = scheme.lower() in ("http://", "//") and status >= 307 and port == server.server_port
+    names_host = scheme.lower() in ("http://", "//") and port == server.server_port
     assert (result.error, result.redirect_host) == (f"failed: HTTP {status}", "127.0.0.2" if names_host else None)
 
 
