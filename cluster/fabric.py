@@ -30,7 +30,7 @@ from splitbrain.cluster.system_kinds import EMULATED, SystemKind, system_kind
 from splitbrain.cluster.topology import Topology
 
 if TYPE_CHECKING:
-    from splitbrain.cluster.processes.sent_folders import UserFiles
+    from splitbrain.cluster.processes.sent_paths import UserFiles
 
 TOO_LATE_NS = 50_000_000  # for a handler, at the 99th percentile: a third of Raft's smallest election timeout
 LONGEST_SLEEP_NS = 5_000_000  # of a host in real time, so that a stop goes unseen for this long at most

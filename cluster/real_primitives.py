@@ -37,12 +37,6 @@ class UnsupportedPrimitive(Exception):
     """A fault has called a primitive that doesn't reach real servers."""
 
 
-def with_strict_fsync(setup: Setup) -> frozenset[NodeId]:
-    """The real servers that the heal of `failed_fsync` restarts only if they have exited."""
-    servers = setup.topology.servers if setup.has_containers else ()
-    return frozenset(node for node in servers if getattr(setup.actors[node].settings, "strict_fsync", False))
-
-
 def check_impairments(setup: Setup, node: NodeId, impairments: NodeImpairments) -> None:
     """Raises UnsupportedPrimitive."""
     for field, fault in FAULT_OF.items():

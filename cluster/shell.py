@@ -25,13 +25,9 @@ CONTAINER_START_NS = 10 * SECOND  # at most, on a busy machine
 class Shell:
     """Knows which commands are open, and which servers have exited."""
 
-    def __init__(
-        self, control: Control, publish: Callable[[NodeId, Event], None], strict_fsync: frozenset[NodeId] = frozenset()
-    ) -> None:
-        """`strict_fsync` has the servers with that setting."""
+    def __init__(self, control: Control, publish: Callable[[NodeId, Event], None]) -> None:
         self._control, self._publish = control, publish
-        self.strict_fsync = strict_fsync
-        self._stopped_by_disk: set[NodeId] = set()  # those of them that have exited after an error of their disk
+        self._stopped_by_disk: set[NodeId] = set()  # the servers that have exited after an error of their disk
         self._numbers = count(1)
         self._deadlines_ns: dict[int, int] = {}  # of the open commands, by number; a lost host never answers
         self._exited: set[NodeId] = set()
@@ -98,7 +94,7 @@ class Shell:
             self._restart()
         elif isinstance(event, NodeStopped | ProcessRestarted):
             self._exited.discard(node)
-        elif isinstance(event, DiskFailed) and node in self.strict_fsync:
+        elif isinstance(event, DiskFailed):
             self._stopped_by_disk.add(node)
             self.restart_after_disk_error((node,))  # it may be slower to exit than the fault to heal
 

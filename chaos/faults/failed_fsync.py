@@ -28,6 +28,6 @@ class FailedFsync(NodeFault, kw_only=True, frozen=True):
         return "fsync fails"
 
     def _heal(self, lift: Heal, control: Control, nodes: tuple[int, ...]) -> Heal:
-        if not (control.has_containers and control.shell.strict_fsync.issuperset(nodes)):
+        if not control.has_containers:
             return super()._heal(lift, control, nodes)
         return then_restart_exited(lift, control, nodes)

@@ -32,7 +32,7 @@ class Programs:
         self._latest: dict[NodeId, Child] = {}
         self._kept: dict[NodeId, KeptFolder] = {}  # of nodes that are down after a kill
         self._free: dict[NodeId, FreeProcess] = {}  # those that run in real time
-        self._stepped: dict[NodeId, tuple[DrivenNode, SteppedProcess]] = {}  # the others, if a pause signals them
+        self._stepped: dict[NodeId, tuple[DrivenNode, SteppedProcess]] = {}  # the others
         self._paused: set[NodeId] = set()
 
     def start(self, node: DrivenNode, actor: ProcessActor, now_ns: int) -> None:
@@ -43,13 +43,12 @@ class Programs:
         log = None if self.logs is None else self.logs / f"{topology.name(node.id)}.log"
         if log is not None and node.incarnation:
             append(log, logs.restart_line(now_ns))
-        launch = actor.launch()
-        process = program.start_process(launch, log, append, kept=self._kept.pop(node.id, None))
+        process = program.start_process(actor.launch(), log, append, kept=self._kept.pop(node.id, None))
         actor.process = self._latest[node.id] = process
         actor.client_settings = tuple(self._setup.actors[client].settings for client in topology.clients)
         if isinstance(process, program.FreeProcess):
             self._free[node.id] = process
-        elif launch.pause_interrupts_waits:
+        else:
             self._stepped[node.id] = node, process
         self._paused.discard(node.id)
 
