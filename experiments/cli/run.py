@@ -23,11 +23,13 @@ from splitbrain.experiments.define.plan.real_servers import check_machine
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_not_repeatable
 from splitbrain.experiments.define.plan.scenarios import table_estimate
 from splitbrain.experiments.define.spec import InvalidFile
+from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.beginning import begin_group, is_table
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.request import Changes, RunRequest
+from splitbrain.experiments.run.rerun_notes import notes_on_reruns, run_name
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
@@ -143,9 +145,24 @@ def run(
         print_reused(sum(done.is_reused for done in finished), len(request.plans))
     analyse = partial(answer, finished, group, total=len(request.plans), is_full=full)
     result = analyse() if quiet else _with_progress(analyse, len(finished))
+    if request.originals:
+        _note_other_runs(request, finished, result.document, quiet=quiet)
     if not twice or result.code not in (OK, NOT_OK):
         return result
     return and_twice(result, [done.plan for done in finished], [done.summary.digest for done in finished])
+
+
+def _note_other_runs(request: RunRequest, finished: list[Finished], document: dict[str, Any], *, quiet: bool) -> None:
+    """Warn of the runs that differ from the stored ones that they repeat, and add that to their notes in the JSON."""
+    reruns = [(done.plan, done.summary.digest if done.summary.state == "complete" else None) for done in finished]
+    for (plan, digest), run_document in zip(reruns, document["runs"], strict=True):
+        original = request.originals.get(run_name(plan))
+        if original and (note := original.note(digest)):
+            run_document["notes"] = [*run_document.get("notes", ()), note]
+    has_warned = any(warning.name == Warn.OTHER_RUN.label for warning in request.warnings)
+    if not quiet and not has_warned:
+        for note in notes_on_reruns(request.originals, reruns):
+            warn(note)
 
 
 def _with_progress(analyse: Callable[[], Answer], runs: int) -> Answer:

@@ -99,7 +99,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     Repeating the command continues an interrupted sweep. The result is one Parquet file with a row per run.
     """
     use_kept_code(file, store)
-    grid = _planned(file, store, options)
+    grid = _planned(file, options)
     _check_metrics(options.get("metrics", ()), grid)
     for problem in grid.warnings:
         warn(text(problem))
@@ -125,11 +125,11 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     )
 
 
-def _planned(file: Path, store: Path, options: dict[str, Any]) -> Sweep:
+def _planned(file: Path, options: dict[str, Any]) -> Sweep:
     changes = Changes(seed=options["seed"], repeat=options["seeds"], sets=options["sets"])
     axes = [axis_of(spec) for spec in options["axes"]]
     variant = options.get("variant")
-    return plan_sweep(file, axes, sets=overrides(changes), fabric=options["fabric"], store=store, variant=variant)
+    return plan_sweep(file, axes, sets=overrides(changes), fabric=options["fabric"], variant=variant)
 
 
 def _check_metrics(names: Sequence[str], grid: Sweep) -> None:

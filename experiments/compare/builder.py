@@ -10,7 +10,12 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.clients import client_warnings
 from splitbrain.experiments.compare.answer.gaps import unequal_faults
-from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_means, notes_on_small_machines
+from splitbrain.experiments.compare.answer.notes import (
+    limits_of,
+    notes_on_means,
+    notes_on_small_machines,
+    revision_warnings,
+)
 from splitbrain.experiments.compare.comparison import Comparison, SidesTable
 from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.metrics.rows import metric_names
@@ -93,6 +98,7 @@ def compare_sides(
         identical_points=[] if with_identical else identical_scenarios(all_pairs),
     )
     comparison = _with_harms(tested_comparison(all_pairs, scope), all_pairs, scope)
+    of_revisions = revision_warnings(compared)  # it replaces the note that calls the values comparable
     return replace(
         comparison,
         heading=_heading(all_pairs.runs, comparison.harms),
@@ -101,8 +107,8 @@ def compare_sides(
         released_titles=json_titles,
         runs={side.letter: runs for side, runs in measured},
         requested=tuple(shown) if metrics or every or labelled else (),
-        notes=_notes(comparison, all_pairs, release_notes),
-        warnings=tuple(client_warnings(compared, differs)),
+        notes=_notes(comparison, all_pairs, [] if of_revisions else release_notes),
+        warnings=(*of_revisions, *client_warnings(compared, differs)),
         survival=shown_tables(compared, scenario_tables),
         what_ran=_what_ran(compared),
     )

@@ -245,7 +245,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     # What limits the result.
     notes: tuple[str, ...] = ()  # whole
-    warnings: tuple[str, ...] = ()  # whole: why the values may describe the clients, and not the system
+    warnings: tuple[str, ...] = ()  # whole: why the values may describe the clients or the emulator, and not the system
     lost: tuple[str, ...] = ()  # whole: lines on the planned runs that did not finish; not about lost writes
     gaps: dict[str, tuple[str, ...]] = {}  # whole: by letter, why a gate can't pass, each with its remedy
     unequal: tuple[str, ...] = ()  # the letters of the sides whose faults are not the baseline's

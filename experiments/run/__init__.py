@@ -7,5 +7,6 @@ trial    a run in memory, for hunts and `tip`      stepped_run   the run behind 
 
 `equal_runs.py` copies the runs that the store already has, and `resuming.py` finds an interrupted group.
 `stored_group.py` makes the plans with which a stored group runs again.
+`rerun_notes.py` says when a rerun differs from its stored run.
 `in_memory.py` builds every run that has no folder, and decides what an error, an interrupt or a livelock does to it.
 """

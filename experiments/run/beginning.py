@@ -8,18 +8,16 @@ from typing import NamedTuple
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.user_classes import has_user_code
-from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, RunRequest
-from splitbrain.experiments.text.bad_request import BadRequest
 
 
 class Begun(NamedTuple):
     """A group whose missing runs can be made now."""
 
     group: str
-    request: RunRequest  # with the defaults that the group began with
+    request: RunRequest
     finished: dict[int, Finished]  # by their plan's index
     notes: tuple[str, ...] = ()
 
@@ -30,7 +28,7 @@ def is_table(plans: Sequence[Plan]) -> bool:
 
 
 @contextmanager
-def begin_group(request: RunRequest, changes: Changes, store: Path, *, may_continue: bool = True) -> Iterator[Begun]:
+def begin_group(request: RunRequest, _changes: Changes, store: Path, *, may_continue: bool = True) -> Iterator[Begun]:
     """A new group, unless the latest table of this size was interrupted, and its runs stand. Raises StoreError."""
     new, plans = Begun(new_group(), request, {}), request.plans
     if not (is_table(plans) or any(map(has_user_code, plans))):
@@ -43,9 +41,9 @@ def begin_group(request: RunRequest, changes: Changes, store: Path, *, may_conti
     inputs = inputs_of_plans(plans, request.file.parent if request.file else None, store)
 
     def choose(running: set[str]) -> Begun:
-        with suppress(StoreError, OSError, InvalidFile, BadRequest):  # a damaged group is not continued
+        with suppress(StoreError, OSError):  # a damaged group is not continued
             if may_continue:
-                return continued(new, changes, store, inputs=inputs, running=running)
+                return continued(new, store, inputs=inputs, running=running)
         return new
 
     with holding_group(store, choose) if is_table(plans) else nullcontext(new) as begun:

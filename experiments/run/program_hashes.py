@@ -22,10 +22,6 @@ def keep_hashes(folder: Path, plan: Plan) -> None:
 
 def changed_files(folder: Path) -> Iterator[str]:
     """A line for each file of a run's program that has changed since the run."""
-    for path in changed_programs(folder):
-        yield f"executing {path}: it has changed since the run, so this is another run"
-
-
-def changed_programs(folder: Path) -> list[str]:
-    """The paths of the files of a run's program that have changed since the run."""
-    return [path for path, kept in kept_hashes(folder).items() if os.path.isfile(path) and hash_of(path) != kept]
+    for path, kept in kept_hashes(folder).items():
+        if os.path.isfile(path) and hash_of(path) != kept:
+            yield f"executing {path}: it has changed since the run, so this is another run"

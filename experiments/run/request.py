@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from difflib import get_close_matches
 from functools import partial
 from pathlib import Path
@@ -15,28 +16,31 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.define.plan.earlier_defaults import with_own_defaults
 from splitbrain.experiments.define.plan.plan import plain_text
+from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.define.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
+from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import MAX_PLACES
 from splitbrain.experiments.define.selection import Selection, selected, selects
 from splitbrain.experiments.define.spec import InvalidFile, Problem, Spec, load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG, experiment_file
 from splitbrain.experiments.define.spec.document import read_tree, tree_of
+from splitbrain.experiments.define.spec.finding_header import header_of
 from splitbrain.experiments.define.spec.load import source_of, spec_of
 from splitbrain.experiments.define.spec.models import MAX_REPEATS
 from splitbrain.experiments.define.spec.problem import dotted_path
 from splitbrain.experiments.define.spec.relative_paths import locate
 from splitbrain.experiments.define.spec.warning_table import Warn
-from splitbrain.experiments.results.store import StoreError, checksums, find_run
+from splitbrain.experiments.results.store import StoreError, checksums, find_run, open_run
 from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.user_code import CODE, use_code
+from splitbrain.experiments.run.rerun_notes import Original, Originals, run_name
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json, decoded
 from splitbrain.experiments.text.near_words import did_you_mean
-
-__all__ = ["BadRequest", "Changes", "RunRequest", "only_plan", "overrides", "plans_of", "plans_of_mapping"]
 
 WITHOUT_CALM = (
     "this file is written for hunts, and only `splitbrain hunt` ends a run without new faults; `run` injects them "
@@ -51,6 +55,7 @@ class RunRequest(NamedTuple):
     source: bytes | None
     warnings: tuple[Problem, ...] = ()  # legal but odd settings in the file
     file: Path | None = None  # the experiment file
+    originals: Originals = {}  # the stored runs that the plans repeat
 
 
 class Changes(msgspec.Struct, frozen=True, kw_only=True):
@@ -165,7 +170,12 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM, Warn.IDLE_SETTING.label),)
-    return RunRequest(found, source_of(path), warnings, path)
+    source = source_of(path)
+    header = header_of(source.decode(errors="replace"))
+    originals = {}
+    if header is not None and header.revision != REVISION and not overrides(changes):
+        originals[run_name(found[0])] = Original(header.revision, header.digest or None)
+    return RunRequest(found, source, warnings, path, originals)
 
 
 def load_changed(path: Path, changes: Changes) -> tuple[Spec, list[Plan]]:
@@ -243,14 +253,25 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise BadRequest(f"{path} is no plan: {error}") from error
     _use_code_beside(path)
-    plan = with_own_defaults(plan, data)
+    revision, plan = plan.revision, to_run(with_own_defaults(plan, data))
     seeds = seeds_from(plan.seed if changes.seed is None else changes.seed, changes.repeat or 1)
     fabric = kind_of(plan).fabric(changes.fabric or plan.fabric)
     repeated = [msgspec.structs.replace(plan, seed=seed, fabric=fabric) for seed in seeds]
     _check_runnable(repeated[0], path)
     experiment = path.with_name(EXPERIMENT)
     is_own_file = experiment.is_file() and not experiment.is_symlink()  # a link may lead to any file of the reader
-    return RunRequest(repeated, experiment.read_bytes() if is_own_file else None, _edited(path))
+    source = experiment.read_bytes() if is_own_file else None
+    originals = {run_name(plan): Original(revision, None if why_not_repeatable(plan) else _stored_digest(path))}
+    return RunRequest(repeated, source, _edited(path), originals=originals)
+
+
+def _stored_digest(path: Path) -> str | None:
+    """The digest of the run whose plan a file is; None unless that run is complete and undamaged."""
+    if path.name == PLAN:
+        with suppress(StoreError):
+            run = open_run(path.parent)
+            return run.summary.digest if run.summary and run.state == "complete" else None
+    return None
 
 
 def seeds_from(first: int, count: int) -> range:

@@ -1,32 +1,26 @@
 """Continues the scenarios that an interrupt has left incomplete."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from operator import attrgetter
 from pathlib import Path
 
-import msgspec
-
-from splitbrain.cluster.user_class import is_current
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.programs import with_clock
-from splitbrain.experiments.define.spec.document import read_tree
-from splitbrain.experiments.define.spec.load import read_extended
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
-from splitbrain.experiments.results.store.folder import EXPERIMENT
+from splitbrain.experiments.define.revision import REVISION
+from splitbrain.experiments.results.store import StoredRun, open_run
 from splitbrain.experiments.results.store.groups import ID, has_finished, sweep_of
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.input_files import Snapshot
-from splitbrain.experiments.results.store.inputs import Build, Standing, outdated_by, outdated_since, standing
-from splitbrain.experiments.results.store.user_code import kept_code
+from splitbrain.experiments.results.store.inputs import Build, Standing, outdated_since, standing
 from splitbrain.experiments.run.beginning import Begun
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.run.request import Changes, RunRequest, load_changed
 from splitbrain.experiments.run.stored_sweeps import PlanIndex
 
+OF_OTHER_RELEASE = Standing(False, "another release of splitbrain began it")
 
-def continued(new: Begun, changes: Changes, store: Path, *, inputs: Snapshot | None, running: Collection[str]) -> Begun:
-    """The interrupted group if its runs stand, or else the new one. Raises StoreError, InvalidFile or BadRequest."""
+
+def continued(new: Begun, store: Path, *, inputs: Snapshot | None, running: Collection[str]) -> Begun:
+    """The interrupted group if its runs stand, or else the new one. Raises StoreError."""
     complete = _of_latest_group(new.request.plans, store)
     if not complete or complete[0].group in running:
         return new
@@ -35,16 +29,15 @@ def continued(new: Begun, changes: Changes, store: Path, *, inputs: Snapshot | N
         return new._replace(notes=outdated.notes(f"group {group}"))
     if has_finished(store, complete):
         return new
-    plans = _plans_as_begun(new.request, changes, open_run(store / complete[0].folder))
+    if is_of_other_release(open_run(store / complete[0].folder)):
+        return new._replace(notes=OF_OTHER_RELEASE.notes(f"group {group}"))
+    plans = new.request.plans
     runs = PlanIndex(plans).complete_runs(group, store)
-    if len(runs) < len(complete) or len(plans) != len(new.request.plans):
+    if len(runs) < len(complete):
         return new._replace(notes=(f"group {group} is not continued: its settings changed",))
     stored = standing_of(runs.values(), inputs)
-    notes = stored.notes(f"group {group}")
     if not stored.stands:
-        return new._replace(notes=notes)
-    if plans is not new.request.plans:
-        notes += (f"the group keeps defaults {plans[0].revision}, with which it began",)
+        return new._replace(notes=stored.notes(f"group {group}"))
     finished = {
         index: Finished(
             path=run.path, plan=with_clock(plans[index], "virtual"), summary=run.summary, recording=None, is_reused=True
@@ -53,7 +46,7 @@ def continued(new: Begun, changes: Changes, store: Path, *, inputs: Snapshot | N
         if run.summary is not None
     }
     continuing = f"continuing group {group}, which has {len(runs)} of {len(plans)} runs"
-    return Begun(group, new.request._replace(plans=plans), finished, (continuing, *notes))
+    return Begun(group, new.request, finished, (continuing,))
 
 
 def _of_latest_group(plans: Sequence[Plan], store: Path) -> list[Entry]:
@@ -67,40 +60,18 @@ def _of_latest_group(plans: Sequence[Plan], store: Path) -> list[Entry]:
     return [entry for entry in similar if entry.group == group and entry.state == "complete"]
 
 
-def _plans_as_begun(request: RunRequest, changes: Changes, run: StoredRun) -> list[Plan]:
-    """The plans with the defaults of a run from before an upgrade, unless the user chose some, then or now."""
-    first, number = request.plans[0], run.plan.revision
-    if request.file is None or number == first.revision or not _build_of(run).is_other_release:
-        return request.plans
-    if defaults.KEY in (*first.params, *read_extended(request.file).keys, *read_tree(run.path / EXPERIMENT).keys):
-        return request.plans
-    pinned = msgspec.structs.replace(changes, sets=(*changes.sets, f"{defaults.KEY}={number}"))
-    return [
-        msgspec.structs.replace(plan, params={key: value for key, value in plan.params.items() if key != defaults.KEY})
-        for plan in load_changed(request.file, pinned)[1]
-    ]
+def is_of_other_release(run: StoredRun) -> bool:
+    """Whether another release or revision made a run, so that its group must not get runs of this one."""
+    return run.plan.revision != REVISION or _build_of(run).is_other_release
 
 
 def standing_of(runs: Collection[StoredRun], inputs: Snapshot | None) -> Standing:
-    """`standing` for one or more runs of an interrupted group. Raises StoreError if one is damaged."""
-    if changed := {Path(path).name for run in runs if not run.origin.sources for path in _changed_code(run)}:
-        return outdated_by(sorted(changed))
+    """`standing` for one or more runs of an interrupted group."""
+    if any(map(is_of_other_release, runs)):
+        return OF_OTHER_RELEASE
     first = next(iter(runs))
     return standing(first.path.parent, first.origin.group, inputs, builds=map(_build_of, runs), is_finished=False)
 
 
 def _build_of(run: StoredRun) -> Build:
     return Build(run.origin.versions.get("splitbrain"), run.origin.sources)
-
-
-def _changed_code(run: StoredRun) -> Iterator[str]:
-    """The changed files among the few that earlier releases recorded: Python files and programs."""
-    from splitbrain.experiments.run.program_hashes import changed_programs  # lazy: only after an upgrade
-
-    try:
-        code = kept_code(run.path)
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise StoreError(f"{run.path} is damaged: {error}") from error
-    if code is not None:
-        yield from (source.path for source in (*code.files, *code.modules.values()) if not is_current(source))
-    yield from changed_programs(run.path)

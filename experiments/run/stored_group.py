@@ -16,6 +16,7 @@ from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.naming import group_entries, some
 from splitbrain.experiments.run.request import Changes, RunRequest, from_plan, of_variant, seeds_from
+from splitbrain.experiments.run.rerun_notes import Original, RunName
 from splitbrain.experiments.text.bad_request import BadRequest
 
 NOT_DRAWN = "new seeds take the stored plans in turn, so no `one_of` is drawn again; for that, run the file"
@@ -51,7 +52,10 @@ def plans_of_group(folders: Sequence[Path], changes: Changes) -> RunRequest:
         plans = with_seeds(plans, first=changes.seed, count=changes.repeat)
         if any(map(_may_hold_a_draw, plans)):
             warnings += (Problem(str(folders[0] / PLAN), 0, "chaos", NOT_DRAWN, Warn.IDLE_SETTING.label),)
-    return RunRequest(of_variant(plans, changes, "the group"), requests[0].source, warnings)
+    originals: dict[RunName, Original] = {}
+    for request in requests:
+        originals.update(request.originals)
+    return RunRequest(of_variant(plans, changes, "the group"), requests[0].source, warnings, originals=originals)
 
 
 def _may_hold_a_draw(plan: Plan) -> bool:

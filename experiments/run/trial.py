@@ -21,7 +21,6 @@ from splitbrain.cluster.failures import CannotStep, Livelock
 from splitbrain.cluster.processes.distinct_lines import DistinctLines, Occurrence
 from splitbrain.cluster.processes.failpoints import Failpoint, Hits
 from splitbrain.cluster.sim.interrupts import watched
-from splitbrain.cluster.sim.loop import CutOff as CutOff  # a released name of this module
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of, require
 from splitbrain.experiments.define.plan.programs import clock_of, on_best_clock

@@ -10,8 +10,8 @@ from splitbrain.experiments.define.spec.idle_steps import idle_steps
 from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
+from splitbrain.experiments.tools.search.counterexample.omissions import without
 from splitbrain.experiments.tools.search.counterexample.resolve import explicit_document
-from splitbrain.experiments.tools.search.counterexample.why import without
 
 LENGTHS = {"crash": "20ms", "pause": "30ms", "kill": "40ms"}
 CHOICE = {"one_of": [{fault: {"nodes": "random"}, "for": length} for fault, length in LENGTHS.items()]}

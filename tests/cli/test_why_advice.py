@@ -173,7 +173,7 @@ def test_the_file_of_an_earlier_release_gives_its_run_although_settings_were_add
     folder = shutil.copytree(stored, tmp_path / stored.name)
     with opened_target(folder / "plan.json", is_trusted=False) as target:
         assert design_in(folder / "experiment.yaml", target.plan).changed({"cluster.fsync": "7ms"})
-        assert document_of(target)["defaults"] == target.plan.revision
+        assert "defaults" not in document_of(target)
 
 
 def with_system(system):

@@ -20,7 +20,8 @@ from splitbrain.experiments.define import plan as plans
 from splitbrain.experiments.define.plan import Plan, Step
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of as plan_of_document
-from splitbrain.experiments.tools.search.counterexample.why import name_of, why, without
+from splitbrain.experiments.tools.search.counterexample.omissions import name_of, without
+from splitbrain.experiments.tools.search.counterexample.why import why
 
 NUMBER = 7  # a random experiment
 

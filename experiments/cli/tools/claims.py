@@ -11,7 +11,7 @@ import click
 
 from splitbrain.cluster.fabric import fabric_session
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY, SIMULATOR
-from splitbrain.experiments.cli.tools.claims_view import STYLES, print_rows  # noqa: F401 - a release had STYLES here
+from splitbrain.experiments.cli.tools.claims_view import print_rows
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.summary import Summary

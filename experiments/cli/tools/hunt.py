@@ -1,5 +1,6 @@
 """`splitbrain hunt`: search schedules and seeds for a run that violates a property."""
 
+import os
 import shlex
 import sys
 import time
@@ -75,7 +76,7 @@ SHOWN_UNREACHED = 12
 WHOLE_ORDER = 25  # steps
 RUNS = 1000
 MOST_ORDERS = 10_000
-NOTHING_SAVED = "--resume: the store has no hunt of this file, options and defaults; a new one begins (warning)"
+NOTHING_SAVED = "--resume: the store has no hunt of this file, options and release; a new one begins (warning)"
 
 
 @click.command("hunt")
@@ -194,7 +195,7 @@ def hunt_answer(
     """Run `hunting.hunt`, and print its progress. Raises BadRequest, StoreError or FabricError."""
     interrupt_on_signals()
     stderr = console(sys.stderr)
-    if resume and saved_progress.find(store, target, first) is None:
+    if resume and not os.path.exists(saved_progress.path_of(store, target, first)):
         print_to_stderr(NOTHING_SAVED)
     outcome = hunt(
         target,

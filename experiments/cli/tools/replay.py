@@ -29,6 +29,7 @@ from splitbrain.cluster.sim.replay import (
 )
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
+from splitbrain.experiments.cli.rerun_warnings import with_notes
 from splitbrain.experiments.cli.tools.replay_counterexample import counterexample_again, marks_in
 from splitbrain.experiments.cli.tools.replay_difference import difference
 from splitbrain.experiments.cli.tools.replay_flight import (
@@ -44,10 +45,12 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan import actors as plan_actors
 from splitbrain.experiments.define.plan.abilities import kind_of, require
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.program_hashes import kept_hashes
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.run.rerun_notes import Original, rerun_note, run_name
 from splitbrain.experiments.run.shared_state import note_on
 from splitbrain.experiments.run.trial import try_plan
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -104,13 +107,13 @@ def replay_command(
         raise BadRequest("--watch names its node itself; leave out --node")
     use_kept_code(target, store)
     flight = recorded_flight(target, store)
-    plan = flight.plan if flight else plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
+    plan, original = (flight.plan, Original(flight.revision)) if flight else _first_run(target, store)
     require(plan, "simulate", "replay", "`splitbrain run` makes a new run, and a run's folder has their logs")
     marks, inspects = marks_in(target), (until, node, around, watch) != (None,) * 4
     if (steering := SteerOptions(fabric, steer, address)).is_asked:
         if plan.order is not None:
-            plan = plans_of(timed_run_of(target), store, Changes(fabric=SIMULATOR)).plans[0]
-        return steered_again(plan, steering, looks=inspects)
+            plan, original = _first_run(timed_run_of(target), store)
+        return with_notes(steered_again(plan, steering, looks=inspects), [original.note(None)])
     if not flight and (reason := why_not_repeatable(plan)) is not None:
         warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
     elif marks is not None and not inspects:
@@ -129,29 +132,42 @@ def replay_command(
     at = None if around is None else _around(around)
     watched = None if watch is None else _watched(watch, topology)
     loop: ReplayLoop | FlightLoop
+    digest = None  # of the whole run
     try:
         if flight:
             loop = FlightLoop(setup, around=at, watched=watched)
             divergence = replay_inputs(loop, flight, until_ns)
             if divergence is not None:
-                return divergence
+                return with_notes(divergence, [rerun_note(original.revision, is_same=False)])
         else:
             loop = ReplayLoop(setup, director, around=at, watched=watched)
             failed = _failure_in_replay(loop, director, until_ns)
             if failed is not None and not inspects:
-                return Answer({"failed": failed, "events": loop.reel.count}, lambda _: None, NOT_OK)
+                answer = Answer({"failed": failed, "events": loop.reel.count}, lambda _: None, NOT_OK)
+                return with_notes(answer, [original.note(None)])
+            if failed is None and until is None and around is None and loop.pacer is None:
+                digest = loop.hexdigest()
     except UnknownAttribute as error:
         raise _unknown(error, watch or "", plan) from error
     if around is not None:
-        return _window(loop, around)
-    if watch is not None and watched is not None:
-        return _changes(loop, watch, watched)
-    if until is None and node is None:
-        if isinstance(loop, FlightLoop):
-            return same_flight(loop)
-        return _compare_digests(loop, recorded_run(target, store))
-    at_ns = loop.now_ns if until_ns is None else min(until_ns, loop.now_ns)
-    return _node_states(loop, at_ns, nodes, whole=node is not None)
+        answer = _window(loop, around)
+    elif watch is not None and watched is not None:
+        answer = _changes(loop, watch, watched)
+    elif inspects:
+        at_ns = loop.now_ns if until_ns is None else min(until_ns, loop.now_ns)
+        answer = _node_states(loop, at_ns, nodes, whole=node is not None)
+    elif isinstance(loop, FlightLoop):
+        answer = same_flight(loop)
+    else:
+        answer = _compare_digests(loop, recorded_run(target, store), original)
+    return answer if flight else with_notes(answer, [original.note(digest)])  # a flight has matched, output by output
+
+
+def _first_run(target: str, store: Path) -> tuple[Plan, Original]:
+    """A target's first plan on the simulator, and the stored run that it repeats. Raises as `plans_of`."""
+    request = plans_of(target, store, Changes(fabric=SIMULATOR))
+    plan = request.plans[0]
+    return plan, request.originals.get(run_name(plan), Original(REVISION))
 
 
 def _warn_of_other_fabric(target: str, fabric: str) -> None:
@@ -200,10 +216,10 @@ def _unknown(error: UnknownAttribute, watch: str, plan: Plan) -> BadRequest:
     return BadRequest(f"--watch {watch}: nothing is called {error}; {did_you_mean(str(error), attributes)}")
 
 
-def _compare_digests(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
-    """Compare the replay's digest with the recorded one, if the target is a stored run."""
+def _compare_digests(loop: ReplayLoop, stored: StoredRun | None, original: Original) -> Answer:
+    """Compare the replay's digest with the recorded one, if the target is a stored run or its plan."""
     digest = loop.hexdigest() if loop.pacer is None else None
-    recorded = None if stored is None or stored.summary is None else stored.summary.digest
+    recorded = original.digest if stored is None or stored.summary is None else stored.summary.digest
     another = None if stored is None else _why_not_same(stored.plan)
     same = None if recorded is None or another else digest == recorded
     result = {None: "there is no recorded digest to compare with", True: "the same run", False: f"not {recorded}"}[same]

@@ -3,6 +3,7 @@
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import msgspec
 from rich.console import Console
@@ -11,12 +12,13 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
 from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
+from splitbrain.experiments.run.rerun_notes import rerun_note
 from splitbrain.experiments.run.trial import SeveralRuns, Trial, title_of
 from splitbrain.experiments.text.folding import screen_width
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.tools.search.counterexample.causal_story import STORY, tell
-from splitbrain.experiments.tools.search.counterexample.doubt import Doubt, doubt_of
+from splitbrain.experiments.tools.search.counterexample.doubt import Doubt, doubt_of, doubt_of_revision
 from splitbrain.experiments.tools.search.counterexample.finding import made_absolute
 from splitbrain.experiments.tools.search.counterexample.finding_paths import own_path
 from splitbrain.experiments.tools.search.counterexample.other_run import why_another_run
@@ -53,7 +55,7 @@ def counterexample_again(
     fails = marks.violation in trial.violated
     is_gone = bool(marks.violation) and not fails
     other = why_another_run(marks, plan, trial.programs) if same is False or is_gone else None
-    doubt = None if fails else doubt_of(marks.violation, trial, plan, other)
+    doubt = None if fails else doubt_of(marks, trial, plan, other)
     runs, found = 0, None
     if is_gone and not trial.violated and path and plan and plan.begins_with_order:
         runs, found = _search_nearby(path, marks.violation, store)
@@ -68,13 +70,15 @@ def counterexample_again(
     lines.append(
         f"{counted(trial.messages, 'message')}, digest {trial.digest}: {COMPARISONS[same].format(marks.digest)}"
     )
-    lines += [other.text] if other else []
+    note = other.text if other else rerun_note(marks.revision, is_same=same)
+    if note and not (doubt and doubt == doubt_of_revision(marks)):  # that doubt has named the revisions
+        lines.append(note)
 
     def view(out: Console) -> None:
         for line in rows_of(lines, screen_width(out.file)):
             out.print(line, soft_wrap=True)
 
-    document = {
+    document: dict[str, Any] = {
         "digest": trial.digest,
         "recorded": marks.digest or None,
         "same": same,
@@ -85,6 +89,8 @@ def counterexample_again(
         "unfollowed": msgspec.to_builtins(trial.unfollowed),
         "nearby": {"runs": runs, "file": found and str(found)},
     }
+    if doubt or note:
+        document["notes"] = [f"{doubt.reason}; {doubt.remedy}" if doubt else note]
     is_other_play = not marks.violation and same is False
     if trial.violated or found or is_other_play:
         return Answer(document, view, NOT_OK)

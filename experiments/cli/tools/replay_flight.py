@@ -27,6 +27,7 @@ class Flight(NamedTuple):
     plan: Plan
     folder: Path
     files: list[Path]
+    revision: int  # of the emulator that made it
 
 
 def recorded_run(target: str, store: Path) -> StoredRun | None:
@@ -53,7 +54,9 @@ def recorded_flight(target: str, store: Path) -> Flight | None:
     if stored is not None:
         verify_folder(stored.path, FOLDER)
     files = [] if stored is None else flights_of(stored.path)
-    return Flight(to_run(stored.plan), stored.path, files) if stored is not None and files else None
+    if stored is None or not files:
+        return None
+    return Flight(to_run(stored.plan), stored.path, files, stored.plan.revision)
 
 
 def replay_inputs(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import yaml
 
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.finding_header import header_of
 from splitbrain.experiments.tools.search.counterexample.file import keep
@@ -30,9 +31,12 @@ def timed_run_of(target: str) -> str:
 
 
 def _shrink_once(path: Path) -> None:
-    """The hunt has spent no time on this. Among its dozens of faults, no single one would be needed."""
+    """The hunt has spent no time on this. Among its dozens of faults, no single one would be needed.
+
+    A file of another revision stays as it is, because it records a run that today's emulator may not make.
+    """
     text = path.read_text("utf-8")
     header, document = header_of(text), yaml.safe_load(text)
-    if header is not None and not header.digest and isinstance(document, dict):
+    if header is not None and not header.digest and header.revision == REVISION and isinstance(document, dict):
         warn(f"shrinking it first, in up to {SHRINK_RUNS} runs")
         keep(made_absolute(document, path.parent), path, violation=header.violation, budget_runs=SHRINK_RUNS)

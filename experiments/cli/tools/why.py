@@ -12,6 +12,7 @@ import msgspec
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.cli.kept_code import current_code_option
 from splitbrain.experiments.cli.last_group import last_group
+from splitbrain.experiments.cli.rerun_warnings import with_notes
 from splitbrain.experiments.cli.tools.why_advice import Subject, advised, print_harms
 from splitbrain.experiments.cli.tools.why_plans import is_about_cell, plans_to_repeat, stored_runs
 from splitbrain.experiments.cli.tools.why_subject import of_cell, of_run
@@ -20,6 +21,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.selection import Selection, only_name
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.run.request import Changes
+from splitbrain.experiments.run.rerun_notes import notes_on_reruns
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
 from splitbrain.experiments.tools.search.counterexample.omissions import Omissions
 from splitbrain.experiments.tools.search.counterexample.why_table import MOST_SEEDS, WhyTable, table_of
@@ -67,21 +69,24 @@ def why(
         reruns = Reruns(Path(folder), jobs, lambda line: stderr.print(f"running {line}", soft_wrap=True))
         if scenario is not None or is_about_cell(runs, changes):
             subject = of_cell(target, store, changes, reruns)
-            tables = _tables({subject.title: [subject.plan]}, reruns) if subject.plan and subject.plan.chaos else {}
+            designs = {subject.title: [subject.plan]} if subject.plan else {}
+            tables = _tables(designs, reruns) if subject.plan and subject.plan.chaos else {}
             document = {}
         else:
-            source, designs = plans_to_repeat(target, runs, store, changes)
+            source, designs, originals = plans_to_repeat(target, runs, store, changes)
             tables = _tables(designs, reruns)
             first = next(iter(designs))
             attribution = tables[first].found[0]
             subject = of_run(designs[first][0], source, store, changes, reruns)
-            subject = subject._replace(behind_losses=attribution.labels_behind_losses())
+            subject = subject._replace(behind_losses=attribution.labels_behind_losses(), originals=originals)
             document = msgspec.to_builtins(attribution)
+        repeated = chain.from_iterable(plans[:MOST_SEEDS] for plans in designs.values())
+        notes = notes_on_reruns(subject.originals, ((plan, reruns.digest_of(plan)) for plan in repeated))
         if not is_json_output():  # now, so that it can be read while the changes are tried
             _print_diagnosis(tables, subject, no_changes=no_changes)
         advice = advised(subject, reruns, no_changes=no_changes)
     document["designs"] = [document_of(design, table) for design, table in tables.items()]
-    return Answer(document | advice.document, advice.view)
+    return with_notes(Answer(document | advice.document, advice.view), notes)
 
 
 def _tables(designs: Mapping[str, Sequence[Plan]], reruns: Reruns) -> dict[str, WhyTable]:

@@ -15,6 +15,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses
 from splitbrain.experiments.results.store import StoreError
+from splitbrain.experiments.run.rerun_notes import Originals
 from splitbrain.experiments.tools.debug.advice.design import Design
 from splitbrain.experiments.tools.debug.advice.events import Event, events_of
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
@@ -48,6 +49,7 @@ class Subject(NamedTuple):
     why_no_design: str = NO_FILE
     behind_losses: Collection[str] = ()  # the labels of the faults that reruns showed to lose writes
     plan: Plan | None = None  # if it can be repeated
+    originals: Originals = {}  # the stored runs that are repeated
 
 
 def advised(subject: Subject, reruns: Reruns, *, no_changes: bool) -> Answer:

@@ -19,7 +19,8 @@ from splitbrain.experiments.define.plan.short_names import by_short_name
 from splitbrain.experiments.define.selection import only_name
 from splitbrain.experiments.define.spec.catalogue import experiment_file
 from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
+from splitbrain.experiments.run.rerun_notes import Original, Originals, RunName
 from splitbrain.experiments.run.trial import why_not_repeated
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.terminal.output import warn
@@ -50,28 +51,30 @@ def is_about_cell(runs: Sequence[StoredRun], changes: Changes) -> bool:
 
 def plans_to_repeat(
     target: str, runs: Sequence[StoredRun], store: Path, changes: Changes
-) -> tuple[str, dict[str, list[Plan]]]:
-    """The file or the run that gives the first plan, and each design's plans that have faults.
+) -> tuple[str, dict[str, list[Plan]], Originals]:
+    """The file or the run that gives the first plan, each design's plans that have faults, and their stored runs.
 
     `runs` are the `stored_runs` of the target. Raises as `plans_of`.
     """
     if runs:
-        source, plans = _of_runs(target, runs, store, changes)
+        source, request = _of_runs(target, runs, store, changes)
     else:
-        source, plans = target, _of_file(target, store, changes)
+        source, request = target, _of_file(target, store, changes)
+    plans = request.plans
     if plans[0].order is not None:
         source = timed_run_of(target)
-        plans = plans_of(source, store, changes).plans[:1]
+        request = plans_of(source, store, changes)
+        plans = request.plans[:1]
 
     first = next((plan for plan in plans if plan.chaos and _selector(plan) == _selector(plans[0])), plans[0])
     _require_repeatable(first, target)
     if (fabric := fabric_of(source if runs else target, store)) != SIMULATOR:
         title = FABRIC_TABLE[fabric].title
         warn(f"{target} ran on {title}: these runs of its plan are simulated, so metrics and results may differ")
-    return source, _by_design(_of_scenario(_selector(first), plans))
+    return source, _by_design(_of_scenario(_selector(first), plans)), request.originals
 
 
-def _of_runs(target: str, runs: Sequence[StoredRun], store: Path, changes: Changes) -> tuple[str, list[Plan]]:
+def _of_runs(target: str, runs: Sequence[StoredRun], store: Path, changes: Changes) -> tuple[str, RunRequest]:
     """The folder of the first run, and the plans of the last group; if any has faults, only such plans."""
     if variant := only_name("--variant", changes.variant):
         runs = of_variant(target, runs, variant)
@@ -82,20 +85,26 @@ def _of_runs(target: str, runs: Sequence[StoredRun], store: Path, changes: Chang
     first, *others = [run.path for run in runs if run.plan.chaos] or [run.path for run in runs]
     use_kept_code(str(first), store, *others)
     changes = replace(changes, variant=None)
-    return str(first), [plans_of(str(folder), store, changes).plans[0] for folder in (first, *others)]
+    plans: list[Plan] = []
+    originals: dict[RunName, Original] = {}
+    for folder in (first, *others):
+        request = plans_of(str(folder), store, changes)
+        plans.append(request.plans[0])
+        originals.update(request.originals)
+    return str(first), RunRequest(plans, None, originals=originals)
 
 
-def _of_file(target: str, store: Path, changes: Changes) -> list[Plan]:
+def _of_file(target: str, store: Path, changes: Changes) -> RunRequest:
     """Here `--variant` also takes the name that a point of the matrix has above its table."""
     use_kept_code(target, store)
     try:
-        return plans_of(target, store, changes).plans
+        return plans_of(target, store, changes)
     except BadRequest:
         variant = only_name("--variant", changes.variant)
         designs = _by_design(plans_of(target, store, replace(changes, variant=None)).plans) if variant else {}
         if variant not in designs:
             raise
-        return designs[variant]
+        return RunRequest(designs[variant], None)
 
 
 def _of_scenario(selector: str, plans: Sequence[Plan]) -> list[Plan]:

@@ -61,8 +61,9 @@ def of_cell(target: str, store: Path, changes: Changes, reruns: Reruns) -> Subje
     if why_no_changes(run.plan) or not (place.design_cell.topics or any(final_statements(place.runs))):
         return _subject(run.plan, _cell(table, place), None, None)._replace(plan=None)
     use_kept_code(run.path, store)
-    plan = plans_of(str(run.path), store, Changes(fabric=SIMULATOR)).plans[0]
-    return _subject(plan, _cell(table, place), run.path / EXPERIMENT, None)
+    request = plans_of(str(run.path), store, Changes(fabric=SIMULATOR))
+    subject = _subject(request.plans[0], _cell(table, place), run.path / EXPERIMENT, None)
+    return subject._replace(originals=request.originals)
 
 
 def _is_stored(target: str, store: Path) -> bool:

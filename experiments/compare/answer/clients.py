@@ -27,19 +27,8 @@ def client_warnings(sides: Sequence[ComparableSide], differs: Sequence[Differenc
         yield moved
     routings = [difference for difference in differs if _workload_key(difference.path) == "routing"]
     if routings:
-        yield _routing_warning(sides, routings)
-
-
-def _routing_warning(sides: Sequence[ComparableSide], routings: Sequence[Difference]) -> str:
-    paths = listed([routing.path for routing in routings])
-    warning = f"the sides' clients differ in {paths}, so a change need not come from the system"
-    old_sides = []
-    for side, _ in sides:
-        if any(routing.values[side.letter] is None for routing in routings):  # their release had no such setting
-            old_sides.append(side.title)
-    if old_sides:
-        warning += f". {listed(old_sides)} had the clients of releases up to 0.9.5; run the file again for equal ones"
-    return warning
+        paths = listed([routing.path for routing in routings])
+        yield f"the sides' clients differ in {paths}, so a change need not come from the system"
 
 
 def _moved_users(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> str:

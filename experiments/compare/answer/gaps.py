@@ -125,7 +125,7 @@ def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]
         yield f"the faults differ{where}, so each side is judged under its own steps"
     elif pairs:
         has_places = any(run.plan.scenario and run.plan.scenario.place for pair in pairs for run in pair.a)
-        hint = " (`$delay` follows the workloads' `timeout`, and `defaults`)" if has_places else ""
+        hint = " (`$delay` follows the workloads' `timeout`)" if has_places else ""
         yield f"the faults differ{where}; give both sides the same steps{hint}"
 
 

@@ -7,6 +7,7 @@ from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.programs import is_real_time
 from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.text.plurals import counted
 
 
@@ -34,6 +35,20 @@ def limits_of(
         yield "the runs differ in duration or warm-up, so users are compared in the time that all measured"
     if _may_differ_in_uncommitted_code(runs):
         yield "a run's code had uncommitted changes, so equal commits need not mean equal code"
+
+
+def revision_warnings(sides: Sequence[ComparableSide]) -> list[str]:
+    """A warning if several revisions of the emulator made the runs."""
+    revisions: set[int] = set()
+    for _, runs in sides:
+        revisions.update(run.plan.revision for run in runs)
+    if len(revisions) < 2:
+        return []
+    numbers = listed([str(revision) for revision in sorted(revisions)])
+    return [
+        f"the runs were made by revisions {numbers} of the emulator; "
+        "it changed in between, so a difference need not come from the settings"
+    ]
 
 
 def notes_on_small_machines(sides: Iterable[Side]) -> Iterator[str]:

@@ -104,7 +104,7 @@ def _groups(matched: Matched, by_seed: BySeed) -> Iterator[_Group]:
 
 
 def _has_enough_operations(metric: str, users: PhaseUsers, matched: Matched, values: Values) -> bool:
-    """Whether a few operations could not have made the change. Earlier releases did not count those of phases."""
+    """Whether a few operations could not have made the change. A stored run may lack the counts of phases."""
     name = users.metric("operations")
     counts_a = [count for count in values_of(name, matched.a) if count is not None]
     counts_b = [count for count in values_of(name, matched.b) if count is not None]

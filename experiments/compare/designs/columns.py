@@ -29,7 +29,7 @@ from splitbrain.experiments.results.store import StoredRun, Summary
 
 SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
 RELEASED_TITLES = {"failed": "failed", LOST: "lost writes"}  # only the JSON keeps them
-LEAST_SIDES_FOR_SLOWNESS = 5  # with fewer, the JSON of releases has no columns on slowness, and that must not change
+LEAST_SIDES_FOR_SLOWNESS = 5  # with fewer, the JSON has no columns on slowness, which scripts rely on
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 
 

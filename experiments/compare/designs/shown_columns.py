@@ -56,7 +56,7 @@ def shown_columns(
 
 
 def _with_shown_title(column: DesignColumn) -> DesignColumn:
-    """The JSON keeps the titles of releases. For people, a percentile has no `latency` in its title: `p95`."""
+    """The JSON has the full titles. For people, a percentile has no `latency` in its title: `p95`."""
     if released := RELEASED_TITLES.get(column.name):
         title = title_of(column.name)
         return column._replace(title=column.title.replace(released, title), subject=title if column.subject else "")

@@ -1,4 +1,4 @@
-"""The titles that sides have in the JSON keys of releases up to ef2f991, by which scripts look them up.
+"""The titles that sides have in the keys of the JSON, by which scripts look them up.
 
 They must never change. The titles that people see are made in `titles.py`.
 """

@@ -65,8 +65,6 @@ class NewestRuns(list[StoredRun]):
     The list carries the reasons and the count of `Side`, since programs unpack `Runs` as a pair, so it can't grow.
     """
 
-    filtered_out = 0  # pickles of earlier releases lack it
-
     def __init__(self, runs: Iterable[StoredRun], left_out: Iterable[str], *, filtered_out: int = 0) -> None:
         super().__init__(runs)
         self.left_out = tuple(left_out)

@@ -8,6 +8,7 @@ An explanation for people comes first, and is never parsed. Fields for programs 
     #   goes on in indented rows
     # story lines: 7-25
     # digest: 997e621cfd55d39c88c95f05453fd320
+    # revision: 9
 
 They are comments, so that a finding is an ordinary experiment, and reading them executes none of the user's code.
 """
@@ -19,7 +20,8 @@ from itertools import takewhile
 
 import msgspec
 
-from splitbrain.experiments.define.spec.old_findings import old_fields
+from splitbrain.experiments.define.revision import REVISION
+from splitbrain.experiments.define.spec.old_findings import old_fields, old_revision
 from splitbrain.experiments.text.printable import one_line
 
 WIDTH = 110  # columns
@@ -32,17 +34,18 @@ class Header(msgspec.Struct, frozen=True):
 
     violation: str = ""  # the check or expectation that failed; "" for a play that passed
     digest: str = ""  # "" if it is not known, as for a finding that was not shrunk
-    version: str = ""  # that wrote it: "splitbrain 0.9.5"
+    version: str = ""  # that wrote it: "splitbrain 1.2.3"
     reason: str = ""
     is_repeatable: bool = True  # whether the file gives the same run again
     summary: tuple[str, ...] = ()  # the explanation's rows above the story
     story: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()  # its rows below the story; all of them if no field marks a story
     hunted: str = ""  # the pytest plugin's record of the experiment, as JSON
-    file_digest: str = ""  # of the plan; "" in findings of earlier versions
+    file_digest: str = ""  # of the plan; "" if it has none that can be compared with today's
     code_digest: str = ""  # of the user's Python files; "" without any
     hash_seed: str = ""  # a PYTHONHASHSEED with which that code gives this run; "" if none is known
     programs: str = ""  # the short hashes of those that real servers executed: "dash=f5adb8bf etcd=1a2b3c4d"
+    revision: int = REVISION  # of the emulator that made the run
 
 
 def comments_of(header: Header) -> str:
@@ -69,6 +72,7 @@ def _field_rows(header: Header) -> Iterator[str]:
         "code": header.code_digest,
         "hash seed": header.hash_seed,
         "digest": header.digest,
+        "revision": str(header.revision),
         "written by": header.version,
         "hunted": header.hunted,
     }
@@ -87,9 +91,9 @@ def header_of(text: str) -> Header | None:
     lines = text.splitlines()
     if has_fields(text):
         start = max(index for index, line in enumerate(lines) if line == f"# {FIRST_FIELD}")
-        return _header(_fields(_comments(lines[start:])), _comments(lines[:start]))
+        return _header(_fields(_comments(lines[start:])), _comments(lines[:start]), text)
     fields = old_fields(text)
-    return None if fields is None else _header(fields, _comments(lines))
+    return None if fields is None else _header(fields, _comments(lines), text)
 
 
 def _comments(lines: Iterable[str]) -> tuple[str, ...]:
@@ -105,10 +109,11 @@ def _fields(rows: Iterable[str]) -> dict[str, str]:
     return fields
 
 
-def _header(fields: dict[str, str], explanation: tuple[str, ...]) -> Header:
+def _header(fields: dict[str, str], explanation: tuple[str, ...], text: str) -> Header:
     start = end = 0
     if span := re.fullmatch(r"(\d{1,9})-(\d{1,9})", fields.get("story lines", "")):
         start, end = int(span[1]) - 1, int(span[2])
+    revision = re.fullmatch(r"\d{1,9}", fields.get("revision", ""))
     return Header(
         violation=fields.get("violation", ""),
         digest=fields.get("digest", ""),
@@ -119,8 +124,9 @@ def _header(fields: dict[str, str], explanation: tuple[str, ...]) -> Header:
         story=explanation[start:end],
         notes=explanation[end:],
         hunted=fields.get("hunted", ""),
-        file_digest=fields.get("plan", ""),
+        file_digest=fields.get("plan", "") if revision else "",  # without that field, its plan listed other settings
         code_digest=fields.get("code", ""),
         programs=fields.get("programs", ""),
         hash_seed=fields["hash seed"] if fields.get("hash seed", "").isdecimal() else "",
+        revision=int(revision[0]) if revision else old_revision(text),
     )

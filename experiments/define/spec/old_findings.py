@@ -1,9 +1,11 @@
-"""Reads the findings of releases up to 0.9.5, whose comments state most facts only in English.
+"""Reads the older formats of findings, whose comments state most facts only in English, or lack the revision.
 
 No other module parses a finding's sentences, so those of new findings are free to change.
 """
 
 import re
+
+from splitbrain.experiments.define.revision import FIRST_REVISION
 
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
 ANY_FINDING = r"(?m)^# (written by: splitbrain |Found in run [\d,]+ of a hunt |Found by a hunt over |hunted: \{)"
@@ -12,10 +14,11 @@ PLAYED = "# Played by hand in `splitbrain ui`."  # a play need not fail
 REASON = r"# What goes wrong: .*\n((?:#  .*\n)+)|(?:#.*\n){1,2}?# .+? (?:failed|is violated): (.*)"
 NOT_REPEATABLE = r"# Found in run .*(another run of this file may pass|the system is not deterministic)"
 HUNTED = r"(?m)^# hunted: (.*)"
+REVISION_KEY = "defaults"  # where a finding has its revision, if its header lacks it
 
 
 def is_old_finding(text: str) -> bool:
-    """Whether a file has one of the comments that each finding of these releases has."""
+    """Whether a file has one of the comments that each finding in English has."""
     return re.search(ANY_FINDING, text) is not None
 
 
@@ -35,6 +38,12 @@ def old_fields(text: str) -> dict[str, str] | None:
     if re.match(NOT_REPEATABLE, text):
         fields["repeatable"] = "false"
     return fields
+
+
+def old_revision(text: str) -> int:
+    """The revision of a finding whose header has no such field."""
+    key = re.search(rf"(?m)^{REVISION_KEY}: +(\d{{1,9}})\b", text)
+    return int(key[1]) if key else FIRST_REVISION
 
 
 def _unwrapped(comments: str) -> str:

@@ -22,7 +22,7 @@ from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, title_of, try_plan
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.search.counterexample.causal_story import STORY
-from splitbrain.experiments.tools.search.counterexample.doubt import Doubt, doubt_of
+from splitbrain.experiments.tools.search.counterexample.doubt import Doubt, doubt_of, doubt_of_revision
 from splitbrain.experiments.tools.search.counterexample.explanation import explained
 from splitbrain.experiments.tools.search.counterexample.other_run import why_another_run
 from splitbrain.experiments.tools.search.hunt.findings import Finding
@@ -156,8 +156,8 @@ class Counterexamples(NamedTuple):
         trial, run = try_plan(plan), None
         if not trial.violated:
             other = why_another_run(saved.header, plan, trial.programs)
-            doubt = doubt_of(saved.header.violation, trial, plan, other)
-            if doubt and other.is_unrepeatable:
+            doubt = doubt_of(saved.header, trial, plan, other)
+            if doubt and other and other.is_unrepeatable:
                 doubt = doubt._replace(reason=f"{doubt.reason}; {other.text}")
             return Replayed({}, doubt=doubt)
         violations = trial.violations.get(violation) or next(iter(trial.violations.values()))
@@ -171,7 +171,8 @@ class Counterexamples(NamedTuple):
     def _rerun(self, saved: Saved) -> Replayed:
         run = library.run(saved.document, store=self.store).runs[0]
         broken = all_broken(run.stored.summary) if run.stored.summary else []
-        return Replayed({one.name: one.because for one in broken if one.outcome == FAILED}, run=run)
+        reasons = {one.name: one.because for one in broken if one.outcome == FAILED}
+        return Replayed(reasons, run=run, doubt=None if reasons else doubt_of_revision(saved.header))
 
 
 def _finding_lines(finding: Finding) -> Iterator[str]:

@@ -37,7 +37,6 @@ def test_only_a_given_number_of_clients_is_a_difference(tmp_path: Path, new: str
         ("rate", "routing: {failover: never}, rate", "differ in workload.register.routing"),
         ("rate", "client_regions: {eu-west-1: 100%}, rate", "differ in workload.register.client_regions"),
         ("eu-west-1", "eu-west-2", "the users moved with the servers: x has 50% in us-east-1 and 50% in eu-west-1; y"),
-        ("name", "defaults: 1\nname", "y had the clients of releases"),
     ],
 )
 def test_other_clients_are_a_warning(tmp_path: Path, old: str, new: str, says: str) -> None:

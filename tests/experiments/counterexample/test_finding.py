@@ -156,7 +156,7 @@ def test_the_fields_of_a_released_finding_are_read(file):
     text = file.read_text()
     header = header_of(text)
     assert f"# violation: {header.violation}\n# reason: {header.reason}\n" in text.replace("\n#   ", " ")
-    assert f"# plan: {header.file_digest}\n" in text
+    assert (f"# plan: {header.file_digest}\n" in text) == ("\n# revision: " in text)
     assert header.code_digest == text.partition("\n# code: ")[2].partition("\n")[0]  # built-in systems have none
     assert f"# written by: {header.version}\n" in text
 

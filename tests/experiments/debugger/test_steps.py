@@ -162,7 +162,8 @@ def test_another_digest_is_reported(tmp_path):
     path = written(tmp_path, FORGETFUL)
     path.write_text("# violation: invariants\n# digest: 123\n" + path.read_text())
     with session_of(path) as session:
-        assert session.outline()["notes"] == [sessions.ANOTHER_RUN]
+        (note,) = session.outline()["notes"]
+        assert note.startswith("The rerun differs from the stored run")
         written(tmp_path, RAFT)
         assert "target.yaml has changed" in session.outline()["notes"][1]
 

@@ -80,13 +80,11 @@ def test_hunts_with_other_settings_keep_their_own_files_and_timed_runs():
     assert set(stored()) == {"memory-0.yaml", "memory-0-2.yaml", "timed/memory-0.yaml", "timed/memory-0-2.yaml"}
 
 
-@pytest.mark.parametrize("is_upgrade", [False, True])
-def test_a_resumed_hunt_finds_its_file_and_never_takes_that_of_another(monkeypatch, is_upgrade):
+def test_a_resumed_hunt_finds_its_file_and_never_takes_that_of_another():
     raft = {"cluster": {"nodes": 3}, "system": "raft", "expect": ["elections >= 99"]}
     Path("memory.yaml").write_text(yaml.safe_dump(raft | {key: FILE[key] for key in ("name", "workload", "duration")}))
     other = ("--set", "duration=700ms")
     assert [hunt(), hunt(*other)] == ["memory-0.yaml", "memory-0-2.yaml"]
-    monkeypatch.setattr("splitbrain.experiments.results.store.inputs.Build.is_other_release", is_upgrade)
     assert hunt(*other, "--resume") == "memory-0-2.yaml"
     Path("runs/found/memory-0.yaml").unlink()
     assert hunt("--set", "duration=800ms") == "memory-0.yaml"

@@ -17,7 +17,8 @@ import splitbrain
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.experiments.define.plan.code_digest import plan_digest
 from splitbrain.experiments.define.spec import InvalidFile
-from splitbrain.experiments.run.request import BadRequest, Changes, plans_of, plans_of_mapping
+from splitbrain.experiments.run.request import Changes, plans_of, plans_of_mapping
+from splitbrain.experiments.text.bad_request import BadRequest
 
 BASE = {"name": "s", "cluster": {"nodes": 3}, "workload": {"register": {"rate": "20/s"}}, "duration": "2s"}
 VARIANTS = {"raft": {"system": "raft"}, "dynamo": {"system": "dynamo"}}

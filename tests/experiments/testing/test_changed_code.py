@@ -171,19 +171,17 @@ def test_a_check_that_is_gone_is_no_fix():
 
 
 @pytest.mark.parametrize(
-    ("step", "defaults", "reason"),
+    ("step", "reason"),
     [
         (
             {"at": "1ms", "crash": {"nodes": "leader"}},
-            3,
             "crash at 0.001 s was skipped (no node matched `leader` at that time)",
         ),
-        ({"when": "term > 50", "crash": {"nodes": "n1"}}, 3, "crash at 1.000 s was skipped (never seen: term > 50)"),
-        ({"when": "term > 50", "crash": {"nodes": "n1"}}, 2, "crash waited in vain for `term > 50`"),
+        ({"when": "term > 50", "crash": {"nodes": "n1"}}, "crash at 1.000 s was skipped (never seen: term > 50)"),
     ],
 )
-def test_a_fault_that_does_not_happen_is_no_fix(step, defaults, reason):
-    document = RAFT | {"chaos": [RAFT["chaos"][1], step], "defaults": defaults}
+def test_a_fault_that_does_not_happen_is_no_fix(step, reason):
+    document = RAFT | {"chaos": [RAFT["chaos"][1], step]}
     write_finding(FILE, Header(violation="linearizable"), document)
     said = replay()
     assert said.code == 3

@@ -180,7 +180,7 @@ def _sets_of(plan: Plan, tree: Tree) -> dict[str, str]:
 def _fault_and_design(plan: Plan) -> tuple[object, object]:
     """The two parts of a plan that are compared: its faults with their times, and its design.
 
-    They pass through JSON, and get the settings that later releases added, so that a stored plan equals a new one.
+    They pass through JSON, and get the settings that they omit, so that a stored plan equals a new one.
     """
     plan = with_all_settings(plan)
     fault = (plan.chaos, plan.duration_ns, plan.warm_up_ns)

@@ -24,13 +24,17 @@ class Reruns:
 
     def of(self, plans: Sequence[Plan], label: str) -> list[Run | Exception]:
         """For each plan its run, or the error that ended it. Raises KeyboardInterrupt."""
-        # These two fields only say where a plan came from, so plans that differ in them give the same run.
-        keys = [encode(replace(plan, place=0, params={})) for plan in plans]
+        keys = list(map(_key_of, plans))
         new = {key: plan for key, plan in zip(keys, plans, strict=True) if key not in self._ended}
         if new:
             self.watch(f"{label} ({counted(len(new), 'run')})")
             self._ended |= zip(new, self._run(list(new.values())), strict=True)
         return [self._ended[key] for key in keys]
+
+    def digest_of(self, plan: Plan) -> str | None:
+        """The digest of a plan's run; None unless it has been made."""
+        ended = self._ended.get(_key_of(plan))
+        return ended.summary.digest if isinstance(ended, Run) else None
 
     def _run(self, plans: Sequence[Plan]) -> list[Run | Exception]:
         batch = Batch(
@@ -42,3 +46,8 @@ class Reruns:
                 raise KeyboardInterrupt
             runs[index] = ended if isinstance(ended, Exception) else Run(ended.plan, ended.summary)
         return [runs[index] for index in range(len(plans))]
+
+
+def _key_of(plan: Plan) -> bytes:
+    """Without two fields that only say where a plan came from, since plans that differ in them give the same run."""
+    return encode(replace(plan, place=0, params={}))

@@ -21,6 +21,7 @@ from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import read_tree
 from splitbrain.experiments.define.spec.load import read_extended
+from splitbrain.experiments.define.spec.old_findings import REVISION_KEY
 from splitbrain.experiments.define.spec.products import pasted
 from splitbrain.experiments.define.spec.program_command import files_of
 from splitbrain.experiments.define.spec.relative_paths import resolve_paths
@@ -30,7 +31,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.debug.debugger.own_code import with_paths
 from splitbrain.experiments.tools.debug.debugger.target import Target, named_in, needs_trust, run_folder
 
-NOT_OF_ONE_RUN = ("expect", "claim", "hunt", "size", "repeat", "crash_points", "description")
+NOT_OF_ONE_RUN = ("expect", "claim", "hunt", "size", "repeat", "crash_points", "description", REVISION_KEY)
 SAME_RUN = ("duration_ns", "cluster", "system", "services", "workloads", "chaos", "order", "order_after")
 
 

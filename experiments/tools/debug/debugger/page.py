@@ -58,7 +58,7 @@ def with_steps_of_run(page: Page, stored: StoredRun, *, is_requested: bool) -> P
         opened_target(stored.path / PLAN, is_trusted=is_requested) as target,
     ):
         session = Session(target)
-        if is_requested or session.digest == target.digest:
+        if is_requested or session.digest == target.original.digest:
             return _with_steps(page, session)
     return page
 

@@ -10,8 +10,10 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.user_class import text_in
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.run.collecting import collect_and_freeze, collect_cycles
 from splitbrain.experiments.run.following import unfollowed
+from splitbrain.experiments.run.rerun_notes import Original
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.debug.debugger.capture import MOST_STEPS
 from splitbrain.experiments.tools.debug.debugger.checks import checks_of
@@ -30,10 +32,7 @@ MOST_CHOICES = 500  # runs of a file that the page offers
 EDITED = "{} has changed since these steps were recorded. Record again to see the effect."
 KEPT_COPY = "This is the run's copy of {}, which has changed or is gone. Open the experiment file to run new code."
 UNFOLLOWED = "This run can't follow the counterexample: {}. So a check that passes here does not show a fix."
-ANOTHER_RUN = (
-    "This is not the run that was recorded: its digest differs. The file, its code or splitbrain has changed since, or "
-    "the system is not deterministic. The steps and checks here are those of the new run."
-)
+ANOTHER_RUN = "{}. The steps and checks here are those of the rerun."
 
 
 class Played(msgspec.Struct):
@@ -54,9 +53,9 @@ class Session:
         capture = self.run.capture
         self._window_steps = len(capture.window) if capture.is_full else MOST_STEPS  # fewer if states are large
         self.digest = self.run.loop.hexdigest()
-        self.notes = [ANOTHER_RUN] if target.digest and target.digest != self.digest else []
+        self.notes = _notes_on(target.original, self.digest)
         progress("Checking the run")
-        is_other_finding = target.violation and target.digest != self.digest
+        is_other_finding = target.violation and target.original.digest != self.digest
         if is_other_finding and (left := unfollowed(target.plan, self.run.order, self.run.recording())):
             self.notes.insert(0, UNFOLLOWED.format(left.reason))
         self.checks = sorted(checks_of(self.run), key=lambda check: check.name != target.violation)
@@ -78,8 +77,8 @@ class Session:
 
     def _record_again(self, *, first: int, needed: int) -> None:
         self._record(first=first, needed=needed)
-        if self.run.loop.hexdigest() != self.digest:
-            self.notes, self.checks = [ANOTHER_RUN], checks_of(self.run)
+        if notes := _notes_on(Original(REVISION, self.digest), self.run.loop.hexdigest()):
+            self.notes, self.checks = notes, checks_of(self.run)
 
     def outline(self, step: int | None = None) -> dict[str, Any]:
         """The outline of a window with this `step`. By default that is the violation, or the end of an order."""
@@ -147,3 +146,8 @@ class Session:
         if self._play is not None:
             self._play[0].run.close()
         self._play = None
+
+
+def _notes_on(original: Original, digest: str) -> list[str]:
+    note = original.note(digest)
+    return [ANOTHER_RUN.format(note[0].upper() + note[1:])] if note else []

@@ -24,6 +24,7 @@ from splitbrain.experiments.results.store import find_run, open_run
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.run.kept_code import folder_of, running_code_of
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.run.rerun_notes import Original, run_name
 from splitbrain.experiments.text.bad_request import BadRequest
 
 OUTSIDE_KEY = re.compile(r"(.*\.)?(at_heal|bootstrap|capacity|client|command|extends|file|prices|run|setup)")
@@ -40,7 +41,7 @@ class Target(NamedTuple):
     path: Path  # an experiment file or a plan
     plan: Plan
     choices: list[str]  # the titles of all runs of the file
-    digest: str | None  # that the run had when it was stored or found
+    original: Original  # the run as it was stored or found
     violation: str  # the check that a counterexample was saved for
     is_trusted: bool
 
@@ -99,18 +100,20 @@ def opened_target(path: Path, choice: int = 0, *, is_trusted: bool) -> Iterator[
     Raises: InvalidFile, StoreError, or BadRequest, also if it is not trusted and would execute something.
     """
     folder = run_folder(path)
-    stored = open_run(folder) if folder is not None and path.name == PLAN else None
+    if folder is not None and path.name == PLAN:
+        open_run(folder)  # refuses a damaged run
     if not is_trusted and (names := needs_trust(path)):
         _refuse(names[0])
     with running_code_of(folder) if is_trusted else announcing(_refuse):
-        found = plans_of(str(path), path.parent, Changes()).plans
+        request = plans_of(str(path), path.parent, Changes())
+        found = request.plans
         if not 0 <= choice < len(found):
             raise BadRequest(f"{path.name} has no run {choice + 1}; it has {len(found)}")
         plan = _steppable(found[choice])
         header = header_of(path.read_text(errors="replace")) or Header()
-        digest = stored.summary.digest if stored and stored.summary else header.digest or None
+        original = request.originals.get(run_name(plan), Original(header.revision, header.digest or None))
         choices = [f"{other.title}, seed {other.seed}" for other in found]
-        yield Target(path, plan, choices, digest, header.violation, is_trusted)
+        yield Target(path, plan, choices, original, header.violation, is_trusted)
 
 
 def _refuse(name: str) -> None:

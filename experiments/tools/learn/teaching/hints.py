@@ -39,7 +39,7 @@ def _of_faults(document: Document, trial: Trial, violation: str) -> Iterator[str
     elif names := needed(document):
         steps = "this fault" if len(names) == 1 else "any one of these faults"
         yield f"The run passes if {steps} is removed: {', '.join(names)}."
-    near = nearest(document, trial.reasons[violation], violations=trial.violations.get(violation, ()))
+    near = nearest(document, trial.violations.get(violation, ()))
     if near is not None:
         yield f"A similar run passes: the one {near.change}."
         if near.here:

@@ -62,7 +62,7 @@ def fault_sentences(recording: Recording) -> Iterator[tuple[int, str]]:
 
 
 def _is_pause(fault: FaultRecord) -> bool:
-    """Whether a fault only pauses nodes. Earlier releases recorded no actions."""
+    """Whether a fault only pauses nodes. A stored record may lack its actions."""
     if fault.actions is None:
         return fault.traits.is_plain_outage and not fault.traits.stops
     return {action.kind for action in fault.actions} == {"pause"}

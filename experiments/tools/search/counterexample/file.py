@@ -8,20 +8,17 @@ from typing import Any
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.spec.finding_header import WIDTH, Header
-from splitbrain.experiments.define.spec.old_findings import MARK
 from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.search.counterexample.document_services import has_virtual_servers
-from splitbrain.experiments.tools.search.counterexample.explanation import TO_REPLAY, command_row, explained, rule_of
-from splitbrain.experiments.tools.search.counterexample.finding import LISTS, own_version, write_finding, yaml_of
+from splitbrain.experiments.tools.search.counterexample.explanation import TO_REPLAY, command_row, explained
+from splitbrain.experiments.tools.search.counterexample.finding import write_finding
 from splitbrain.experiments.tools.search.counterexample.nearest import Nearest, nearest, needed
 from splitbrain.experiments.tools.search.counterexample.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.tools.search.counterexample.shrink.paths import Document
 from splitbrain.experiments.tools.search.counterexample.shrink.programs import has_program
 from splitbrain.experiments.tools.search.counterexample.shrink.servers import CachedTrials
 from splitbrain.experiments.tools.search.counterexample.shrink.still_fails import TryDocument
-
-__all__ = ["LISTS", "MARK", "keep", "own_version", "rule_of", "yaml_of"]
 
 MOST_SERVER_FAULTS = 4  # finding out whether one is needed may cost a run
 
@@ -79,7 +76,7 @@ def _notes(shrunk: Shrunk, path: Path, found: str, attempt: TryDocument) -> Iter
         yield from (TO_REPLAY, replay, "", *textwrap.wrap(f"{found} {_shrink_summary(shrunk)}".strip(), WIDTH))
         return
     has_processes = has_program(document) or has_virtual_servers(document)
-    near = None if has_processes else nearest(document, shrunk.reason, violations=shrunk.violations)
+    near = None if has_processes else nearest(document, shrunk.violations)
     yield from _conditions(shrunk, attempt)
     if not has_processes:
         yield from _similar_run(near)

@@ -16,12 +16,12 @@ from msgspec.structs import replace
 
 from splitbrain.cluster.processes.hashes import short_hashes
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.define import defaults
 from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.define.plan.code_digest import code_digest, plan_digest
 from splitbrain.experiments.define.plan.file_paths import map_plan_paths
 from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of
+from splitbrain.experiments.define.spec.old_findings import REVISION_KEY
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
 from splitbrain.experiments.run.fresh_runs import own_hash_seed
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
@@ -84,13 +84,13 @@ def write_plan(path: Path, plan: Mapping[str, Any]) -> None:
 
 
 def finding_text(header: Header, document: Mapping[str, Any]) -> str:
-    """The text of a finding. It has the number of its defaults, so that later versions repeat the same run."""
+    """The text of a finding. The hunted file's own revision is left out, since the header has that of the run."""
     comments = comments_of(replace(header, version=written_by()))
-    return comments + yaml_of({defaults.KEY: defaults.CURRENT, **document})
+    return comments + yaml_of({key: value for key, value in document.items() if key != REVISION_KEY})
 
 
 def written_by() -> str:
-    """The name and version of this splitbrain; a digest is valid for that version."""
+    """The name and version of this splitbrain."""
     return f"splitbrain {own_version()}"
 
 

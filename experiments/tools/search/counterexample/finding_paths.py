@@ -17,16 +17,18 @@ from splitbrain.cluster.store_folders import FAILURES
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.define.plan.code_digest import texts_with_imports
 from splitbrain.experiments.define.plan.user_files import user_files
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.results.store.input_files import content_hash, snapshot_of
 from splitbrain.experiments.tools.search.counterexample.finding import (
     made_absolute,
     made_relative,
     paths_in,
     project_around,
+    written_by,
     yaml_of,
 )
 
-UNKNOWN = ""  # the failure of a file that an earlier release or the user has put there
+UNKNOWN = ""  # the failure of a file without a record, such as one that the user has put there
 
 
 @contextmanager
@@ -77,14 +79,17 @@ def _record_of(path: Path) -> Path:
 
 
 def _digest_of(document: Mapping[str, Any], violation: str, folder: Path) -> str:
-    """A digest of a failure and of the files that it runs. It stays the same if the project moves with its store."""
+    """A digest of a failure and of the files that it runs. It stays the same if the project moves with its store.
+
+    It differs between releases and revisions, so that a hunt never replaces the finding of another one.
+    """
     named = {path for path in paths_in(document) if os.path.isfile(path)}
     named |= texts_with_imports(path for path in named if path.suffix == ".py").keys()
     hashes = snapshot_of(user_files(document).programs, named, folder.parent).hashes
     code = sorted(digest for path, digest in hashes.items() if Path(path) in named or is_code(Path(path)))
     written = made_relative(document, folder, project_around(folder))
     written.pop("description", None)
-    return content_hash("\n".join((violation, *code, yaml_of(written))).encode())
+    return content_hash("\n".join((written_by(), str(REVISION), violation, *code, yaml_of(written))).encode())
 
 
 @contextmanager

@@ -14,7 +14,6 @@ from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.quantities import duration_ns
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.define.spec.systems import short_name
-from splitbrain.experiments.measure.checkers.old_verdicts import violation_in
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import SeveralRuns, plan_of, try_document
@@ -45,12 +44,12 @@ class Nearest(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def nearest(
-    document: Document, reason: str, *, violations: Sequence[Violation] = (), try_document: TryDocument = try_document
+    document: Document, violations: Sequence[Violation], *, try_document: TryDocument = try_document
 ) -> Nearest | None:
     """The smallest change found that makes a failing document pass; None if no change that was tried does."""
     for change, other in neighbours(document):
         if _passes(other, try_document):
-            return _compared(document, other, change, reason, violations)
+            return _compared(document, other, change, violations)
     return None
 
 
@@ -117,12 +116,9 @@ def _passes(document: Document, judge: TryDocument) -> bool:
         return False
 
 
-def _compared(
-    document: Document, other: Document, change: str, reason: str, violations: Sequence[Violation]
-) -> Nearest:
+def _compared(document: Document, other: Document, change: str, violations: Sequence[Violation]) -> Nearest:
     failing, passing = plan_of(document), plan_of(other)
     execution = execution_of(failing)
-    violations = violations or [violation_in(reason, execution.recording.history)]  # a release's caller has none
     failing_events, passing_events = comparable_events(execution, execution_of(passing), violations)
     return Nearest(
         change=change,

@@ -14,7 +14,6 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.tools.search.counterexample.counts import are_alike
-from splitbrain.experiments.tools.search.counterexample.differences import REPORTED_METRICS as REPORTED_METRICS
 from splitbrain.experiments.tools.search.counterexample.differences import (
     Difference,
     count_differences,
@@ -26,12 +25,10 @@ from splitbrain.experiments.tools.search.counterexample.omissions import (
     Omissions,
     Place,
     has_members,
+    name_of,
     number_of,
     title_and_labels,
 )
-from splitbrain.experiments.tools.search.counterexample.omissions import name_of as name_of
-from splitbrain.experiments.tools.search.counterexample.omissions import steps_within as steps_within
-from splitbrain.experiments.tools.search.counterexample.omissions import without as without
 
 SUFFICIENT = 0.5  # a step suffices for a harm if more than this share of the harm returns with it
 

@@ -108,8 +108,8 @@ class Invariants:
             if check.copy is not None:
                 actors[node] = check.copy
             history = detached(self._variables[before.variables]) if check.has_history else None
-            peers, is_strict = actors if check.has_peers else {}, self._transitions.strict_invariants
-            if passes := branch.run(partial(_passes, actors[node], peers, history, is_strict=is_strict)):
+            peers = actors if check.has_peers else {}
+            if passes := branch.run(partial(_passes, actors[node], peers, history)):
                 branch.require_no_text()
             if any(self._transitions.kept.nodes[local].node.record for local in states.values()):
                 self._transitions.hidden.note("an invariant over several servers saves; move that to a handler")
@@ -129,12 +129,12 @@ class Invariants:
         return self._variables.number(detached(history), key)
 
 
-def _passes(actor: Any, peers: Mapping[NodeId, Actor], history: dict[Any, Any] | None, *, is_strict: bool) -> bool:
+def _passes(actor: Any, peers: Mapping[NodeId, Actor], history: dict[Any, Any] | None) -> bool:
     try:
         if peers:
-            check_invariant("check_with_peers", actor.check_with_peers, peers, is_strict=is_strict)
+            check_invariant("check_with_peers", actor.check_with_peers, peers)
         if history is not None:
-            check_invariant("check_with_history", actor.check_with_history, history, is_strict=is_strict)
+            check_invariant("check_with_history", actor.check_with_history, history)
     except SystemExit as exiting:
         if exiting_line(exiting) is None:
             raise

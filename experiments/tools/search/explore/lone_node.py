@@ -209,9 +209,7 @@ class LoneNode:
         if isinstance(self.node.actor, Service):  # no copy of a request is older than `OLDEST_COPY_NS`, as it assumes
             self.node.actor._engine.silent.next_ns = FOREVER
         if setup.checked:
-            checker = InvariantChecker(
-                topology, lambda _, event: self.events.append(event), is_strict=setup.strict_invariants
-            )
+            checker = InvariantChecker(topology, lambda _, event: self.events.append(event))
             checker.attend(self.node)
 
     def _restart(self, kept_records: int) -> None:

@@ -120,7 +120,6 @@ class Transitions:
         self._stalling = setup.topology.servers if stalls else ()
         self.draws = False  # whether any node has drawn a random number
         self.hidden = HiddenState(setup)
-        self.strict_invariants = setup.strict_invariants
         self.kept = KeptActors(self.hidden)
         with self.hidden.classes:
             with_peers = _servers_with(setup, "check_with_peers")

@@ -28,7 +28,7 @@ from splitbrain.experiments.run.shared_state import note_on
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.tools.search.counterexample.finding_paths import UNKNOWN, failure_in
+from splitbrain.experiments.tools.search.counterexample.finding_paths import failure_in
 from splitbrain.experiments.tools.search.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.tools.search.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.tools.search.counterexample.shrink.paths import at
@@ -61,7 +61,6 @@ from splitbrain.experiments.tools.search.hunt.target import HuntTarget, has_calm
 SAVE_EVERY_S = 2.0
 MOST_CAUSES = 5  # of crashes that are shrunk
 NO_FAULT = "no fault was injected in any run"
-OF_OTHER_VERSION = "Another version found it and saved this file."
 BEFORE_RESUMING = "This file was saved before the hunt resumed."
 SAMPLED_DOCUMENTS = 40  # documents to draw before reporting that a mutant has no effect
 
@@ -209,7 +208,7 @@ def hunt(
     if shrink_runs is None:
         shrink_runs = kind.shrink_runs
     target = target._replace(first=first)
-    target, progress, notes = saved_progress.begin(
+    progress, notes = saved_progress.begin(
         store, target, first, resume=resume, runs=effort.runs, until_found=effort.until_found
     )
     for note in notes:
@@ -292,9 +291,8 @@ class _Keeper(msgspec.Struct):
                 for index, attempt in enumerate(self._found()):
                     if self.is_interrupted or watchdog.is_interrupted or watchdog.is_overdue:
                         break
-                    if attempt.seed not in self.progress.inherited:
-                        watchdog.label = f"shrinking seed {attempt.seed}"
-                        self._shrink(index, attempt, watchdog)
+                    watchdog.label = f"shrinking seed {attempt.seed}"
+                    self._shrink(index, attempt, watchdog)
         except KeyboardInterrupt:
             self.is_interrupted |= not watchdog.is_overdue
         self.is_interrupted |= watchdog.is_interrupted
@@ -304,12 +302,8 @@ class _Keeper(msgspec.Struct):
 
     def _write(self, attempt: Attempt) -> None:
         seed, runs = attempt.seed, attempt.seed - self.progress.first + 1
-        is_inherited = seed in self.progress.inherited
-        failure = self.progress.failures.get(seed, UNKNOWN if is_inherited else None)
+        failure = self.progress.failures.get(seed)
         path = None if failure is None else file_of(self.target, seed, self.store, failure)
-        if path is not None and is_inherited:
-            self.kept[seed] = kept_earlier(self.target, attempt, runs=runs, path=path, note=OF_OTHER_VERSION)
-            return
         if path is not None and seed in self.earlier:
             with suppress(InvalidFile):  # a file that is damaged is written again
                 self.kept[seed] = kept_earlier(self.target, attempt, runs=runs, path=path, note=BEFORE_RESUMING)

@@ -106,7 +106,7 @@ def restore(files: dict[Path, bytes | None]) -> None:
 
 
 def kept_earlier(target: HuntTarget, attempt: Attempt, *, runs: int, path: Path, note: str) -> Finding:
-    """A finding whose file stays as it is: it may be shrunk, or its seed may draw another run in this version.
+    """A finding whose file stays as it is, since it may be shrunk.
 
     Raises: InvalidFile if the file can't be read.
     """

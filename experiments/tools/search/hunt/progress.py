@@ -44,10 +44,9 @@ class Progress(msgspec.Struct, kw_only=True):
     reached: ReachTally = msgspec.field(default_factory=ReachTally)
     corpus: Corpus = msgspec.field(default_factory=Corpus)
     planned: dict[int, Schedule] = {}  # by seed, for the next ones and the lost ones; see `guidance.py`
-    version: str = ""  # of the splitbrain that has hunted last; releases up to 0.11 saved none
+    version: str = ""  # of the splitbrain that has hunted
     sources: str = ""  # the hash of that splitbrain's sources
     has_ended: bool = False  # whether the last command shrank its findings without an interrupt
-    inherited: list[int] = []  # the seeds of `found` that another version drew, perhaps with other faults
     failures: dict[int, str] = {}  # by seed, the digests that lead to the files of `found`; see `finding_paths.py`
 
     def take(self, attempt: Attempt) -> None:
@@ -80,14 +79,6 @@ class Progress(msgspec.Struct, kw_only=True):
             insort(self.accused, attempt, key=SEED)
         if attempt.is_found:
             self._add_found(attempt)
-
-    def try_again(self, found: Attempt, why: str) -> None:
-        """Replace a finding by a lost run, whose seed a hunt tries first."""
-        self.found.remove(found)
-        self.faults -= found.faults
-        insort(self.lost, Attempt(seed=found.seed, violated={}, lost=why), key=SEED)
-        if found.schedule is not None:
-            self.planned[found.seed] = found.schedule
 
     def runs_since_new_kind(self) -> int:
         """The runs after the last finding with a new check or cause; 0 without findings."""

@@ -37,7 +37,6 @@ NEEDED = (
     "check",
     "expect",
     "final",
-    "defaults",
 )
 """Keys that `drop_optional_keys` keeps: they are required or pinned, have their own pass, or make a verdict sound."""
 FEW: dict[str, tuple[int | str, ...]] = {
