@@ -18,7 +18,6 @@ from splitbrain.experiments.define.plan.earlier_defaults import with_own_default
 from splitbrain.experiments.define.plan.plan import plain_text
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.define.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
-from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import MAX_PLACES
@@ -246,6 +245,8 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
             raise BadRequest(
                 f"{option} changes an experiment file; {path} is a resolved plan, with all of that settled"
             )
+    from splitbrain.experiments.define.plan.all_settings import for_rerun  # lazy: only for stored plans
+
     try:
         plan = plans.decode(data := _plan_bytes(path))
     except OSError as error:
@@ -253,7 +254,7 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise BadRequest(f"{path} is no plan: {error}") from error
     _use_code_beside(path)
-    revision, plan = plan.revision, to_run(with_own_defaults(plan, data))
+    revision, plan = plan.revision, for_rerun(with_own_defaults(plan, data))
     seeds = seeds_from(plan.seed if changes.seed is None else changes.seed, changes.repeat or 1)
     fabric = kind_of(plan).fabric(changes.fabric or plan.fabric)
     repeated = [msgspec.structs.replace(plan, seed=seed, fabric=fabric) for seed in seeds]

@@ -17,12 +17,12 @@ from support.releases import DIGESTS, FINDINGS, RELEASES, keeps_digest_here, rel
 from support.toolchains import needs_stepper
 
 import splitbrain
-from splitbrain.experiments.define.plan.code_digest import syntax_of
-from splitbrain.experiments.results.store.user_code import kept_code
-from splitbrain.experiments.define.spec.finding_header import header_of
-from splitbrain.experiments.define.revision import REVISION
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.experiments.define.plan.code_digest import syntax_of
+from splitbrain.experiments.define.revision import REVISION
+from splitbrain.experiments.define.spec.finding_header import header_of
 from splitbrain.experiments.results.judge import judge_run
+from splitbrain.experiments.results.store.user_code import kept_code
 
 HERE = Path(__file__).parent
 ROOT = HERE.parents[1]

@@ -12,6 +12,7 @@ from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.sim.flight_replay import FlightLoop, ReplayDiverged
 from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.all_settings import for_rerun
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.results.store import StoredRun, StoreError, find_run, load_recording
 from splitbrain.experiments.results.store.checksums import verify_folder
@@ -56,7 +57,7 @@ def recorded_flight(target: str, store: Path) -> Flight | None:
     files = [] if stored is None else flights_of(stored.path)
     if stored is None or not files:
         return None
-    return Flight(to_run(stored.plan), stored.path, files, stored.plan.revision)
+    return Flight(to_run(for_rerun(stored.plan)), stored.path, files, stored.plan.revision)
 
 
 def replay_inputs(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:

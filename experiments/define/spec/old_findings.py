@@ -14,7 +14,7 @@ PLAYED = "# Played by hand in `splitbrain ui`."  # a play need not fail
 REASON = r"# What goes wrong: .*\n((?:#  .*\n)+)|(?:#.*\n){1,2}?# .+? (?:failed|is violated): (.*)"
 NOT_REPEATABLE = r"# Found in run .*(another run of this file may pass|the system is not deterministic)"
 HUNTED = r"(?m)^# hunted: (.*)"
-REVISION_KEY = "defaults"  # where a finding has its revision, if its header lacks it
+DEFAULTS = r"(?m)^defaults: +(\d{1,9})\b"  # the key that has the revision, if the header lacks it
 
 
 def is_old_finding(text: str) -> bool:
@@ -42,7 +42,7 @@ def old_fields(text: str) -> dict[str, str] | None:
 
 def old_revision(text: str) -> int:
     """The revision of a finding whose header has no such field."""
-    key = re.search(rf"(?m)^{REVISION_KEY}: +(\d{{1,9}})\b", text)
+    key = re.search(DEFAULTS, text)
     return int(key[1]) if key else FIRST_REVISION
 
 

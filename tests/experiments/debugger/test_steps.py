@@ -14,7 +14,6 @@ from support.toolchains import needs_stepper
 from splitbrain.experiments.run.trial import plan_of, try_document
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.debug.debugger import capture
-from splitbrain.experiments.tools.debug.debugger import session as sessions
 from splitbrain.experiments.tools.debug.debugger.target import needs_trust, opened_target
 from splitbrain.experiments.tools.learn.teaching.obfuscation import obfuscated_mutant
 from splitbrain.experiments.tools.search.counterexample.state_changes import StateWatch
