@@ -29,7 +29,6 @@ from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.beginning import begin_group, is_table
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.request import Changes, RunRequest
-from splitbrain.experiments.run.rerun_notes import notes_on_reruns, run_name
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
@@ -154,6 +153,8 @@ def run(
 
 def _note_other_runs(request: RunRequest, finished: list[Finished], document: dict[str, Any], *, quiet: bool) -> None:
     """Warn of the runs that differ from the stored ones that they repeat, and add that to their notes in the JSON."""
+    from splitbrain.experiments.run.rerun_notes import notes_on_reruns, run_name  # lazy: only for stored runs
+
     reruns = [(done.plan, done.summary.digest if done.summary.state == "complete" else None) for done in finished]
     for (plan, digest), run_document in zip(reruns, document["runs"], strict=True):
         original = request.originals.get(run_name(plan))

@@ -6,7 +6,7 @@ from contextlib import suppress
 from difflib import get_close_matches
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
@@ -36,10 +36,12 @@ from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.user_code import CODE, use_code
-from splitbrain.experiments.run.rerun_notes import Original, Originals, run_name
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json, decoded
 from splitbrain.experiments.text.near_words import did_you_mean
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.run.rerun_notes import Originals
 
 WITHOUT_CALM = (
     "this file is written for hunts, and only `splitbrain hunt` ends a run without new faults; `run` injects them "
@@ -173,6 +175,8 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
     header = header_of(source.decode(errors="replace"))
     originals = {}
     if header is not None and header.revision != REVISION and not overrides(changes):
+        from splitbrain.experiments.run.rerun_notes import Original, run_name  # lazy: only for findings
+
         originals[run_name(found[0])] = Original(header.revision, header.digest or None)
     return RunRequest(found, source, warnings, path, originals)
 
@@ -246,6 +250,7 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
                 f"{option} changes an experiment file; {path} is a resolved plan, with all of that settled"
             )
     from splitbrain.experiments.define.plan.all_settings import for_rerun  # lazy: only for stored plans
+    from splitbrain.experiments.run.rerun_notes import Original, run_name  # lazy: likewise
 
     try:
         plan = plans.decode(data := _plan_bytes(path))

@@ -15,12 +15,13 @@ from support.releases import RELEASED
 
 from splitbrain.actors.alternatives import HALF, Concern
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.parts import own_settings, settings_within
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.store import find_group, find_run
+from splitbrain.experiments.results.store import find_group, find_run, open_run
 from splitbrain.experiments.results.store.harms import CauseKind, Harm, Impact, Kind
 from splitbrain.experiments.run.request import Changes, load_changed
 from splitbrain.experiments.tools.debug.advice.changes import SettingChange, all_changes, declared
@@ -167,9 +168,11 @@ def test_a_bare_plan_has_harms_and_events_but_no_changes(tmp_path):
     assert "needs the experiment file" in answer["not_tried"]
 
 
-@pytest.mark.parametrize("run", ["8c98307/*-raft-2a8dd2f9", "4e8ac39/*-880a6ef3", "8cb6d9d/*-failover-64420a7a"])
-def test_the_file_of_an_earlier_release_gives_its_run_although_settings_were_added(run, tmp_path):
-    (stored,) = RELEASED.glob(run.replace("/", "/store/"))
+@pytest.mark.parametrize("name", ["like-etcd", "transactions"])
+def test_the_file_of_a_release_gives_its_run_although_settings_were_removed(name, tmp_path):
+    (stored,) = RELEASED.glob(f"22c26c8/store/*-released-{name}-*")
+    if open_run(stored).plan.revision != REVISION:
+        pytest.skip("its file may give another plan with today's defaults")
     folder = shutil.copytree(stored, tmp_path / stored.name)
     with opened_target(folder / "plan.json", is_trusted=False) as target:
         assert design_in(folder / "experiment.yaml", target.plan).changed({"cluster.fsync": "7ms"})

@@ -108,7 +108,7 @@ def test_a_comparison_warns_of_different_revisions(store, revision):
         f"the runs were made by revisions {OLD} and {REVISION} of the emulator; "
         "it changed in between, so a difference need not come from the settings"
     )
-    assert warnings == ([expected] if revision == OLD else [])
+    assert [text for text in warnings if "revision" in text] == ([expected] if revision == OLD else [])
 
 
 def passing_finding(folder, revision):

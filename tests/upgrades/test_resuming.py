@@ -8,7 +8,7 @@ from support.command import splitbrain
 from support.interrupted import as_if_never_run
 
 from splitbrain.experiments.define.revision import REVISION
-from splitbrain.experiments.results.store import find_runs, inputs, runs
+from splitbrain.experiments.results.store import find_runs, inputs, open_run
 
 HERE = Path(__file__).parent
 PINNED, UNPINNED = HERE / "pinned.yaml", HERE / "unpinned.yaml"
@@ -35,7 +35,7 @@ def upgrade(monkeypatch):
 
 
 def runs_of(file, store):
-    return [run for run in runs(store) if run.plan.experiment == file.stem]
+    return [open_run(folder) for folder in sorted(store.glob(f"2*-{file.stem}-*"))]
 
 
 def results_in(store):
@@ -80,7 +80,9 @@ def test_a_sweep_of_another_revision_starts_anew(store, file, is_finished):
     assert before.items() < results_in(store).items()
 
 
-@pytest.mark.parametrize("command", [SWEEP, ("run", "--set", "scenarios=[own]")], ids=["sweep", "scenarios"])
+@pytest.mark.parametrize(
+    "command", [SWEEP, ("run", "--set", "scenarios=common", "--scenario", "own")], ids=["sweep", "scenarios"]
+)
 def test_a_group_of_another_release_starts_anew(tmp_path, upgrade, command):
     words = (*command, UNPINNED, "--repeat", 2, "--variant", "raft", "--jobs", 1)
     splitbrain(*words, store=tmp_path)

@@ -10,7 +10,8 @@ from support.command import splitbrain
 
 from splitbrain.experiments.run.trial import Trial, try_document
 from splitbrain.experiments.tools.search.counterexample import file as counterexample
-from splitbrain.experiments.tools.search.counterexample.file import keep, marks_of, yaml_of
+from splitbrain.experiments.tools.search.counterexample.file import keep, marks_of
+from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
 from splitbrain.experiments.tools.search.counterexample.nearest import named, neighbours
 
 FAILS: dict[str, Any] = {

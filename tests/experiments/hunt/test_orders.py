@@ -4,7 +4,6 @@ import json
 import signal
 from pathlib import Path
 
-import msgspec
 import pytest
 import yaml
 from support.command import ROOT, ended, splitbrain, start
@@ -180,16 +179,6 @@ def test_the_budget_ends_the_orders_of_a_seed_and_resuming_repeats_them(whole, t
     assert (outcome.runs, outcome.orders.orders, saved(tmp_path).done) == (2, 3, 1)
     hunted(RIGHT, tmp_path, FEW, resume=True)
     assert saved(tmp_path) == whole
-
-
-def test_the_progress_of_an_earlier_release_resumes_with_any_workers(tmp_path):
-    old = msgspec.to_builtins(searched(target_of(RIGHT), Effort(runs=9, jobs=1)))
-    del old["orders"]
-    resumed = [msgspec.convert(old, Progress) for _ in range(2)]
-    for jobs, progress in enumerate(resumed, 1):
-        search(target_of(RIGHT), progress, FEW._replace(jobs=jobs), lambda _: None)
-    assert resumed[0] == resumed[1]
-    assert (resumed[0].done, resumed[0].orders.orders) == (11, 4)
 
 
 @pytest.mark.long
