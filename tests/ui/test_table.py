@@ -274,4 +274,4 @@ def test_runs_of_releases_are_shown(client_of, swept, release):
     assert not listed(client, result="unreadable")
     for run in (old := listed(client, q="released")):
         shown(client, "/run", id=run)
-    assert "measured again" in shown(client, "/compare", pick=[listed(client)[0], *old], sides="chosen")
+    assert "made by revisions" in shown(client, "/compare", pick=[listed(client)[0], *old], sides="chosen")
