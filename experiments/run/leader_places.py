@@ -32,7 +32,7 @@ def with_leader_named(plan: Plan) -> dict[NodeId, Plan]:
         return {}
     (step,), topology = plan.chaos, topology_of(plan)
     setting = TARGET_SETTINGS[step.name]
-    is_regional = setting == "region" and step.settings.get("whole", True)
+    is_regional = setting == "region"
     plans = {}
     for server in topology.services[service] if service else topology.servers:
         name = topology.regions[server] if is_regional else topology.name(server)
