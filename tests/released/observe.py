@@ -1,10 +1,8 @@
-"""Run a scenario with whichever splitbrain is installed: python observe.py < SCENARIO.json
+"""Run a scenario: python observe.py < SCENARIO.json
 
 A scenario has `files` (name -> text), which are written to the current folder, and `steps`. A step is a command
 without the word `splitbrain`, `python` and an expression, or `preview` and a file. The result, in `observed.json`, is a
 list of facts for each step, such as "exit 0" or ".runs[].metrics.availability is a number".
-
-This script must work with every release, so it uses the import paths of the first.
 """
 
 import json
@@ -12,12 +10,15 @@ import re
 import shlex
 import sys
 from collections import Counter
-from importlib import import_module
 from pathlib import Path
 
+import preview
 from click.testing import CliRunner
 
 import splitbrain
+from splitbrain.experiments.cli import cli
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.run.request import Changes, plans_of
 
 TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "list", tuple: "list", dict: "mapping"}
 STABLE_VALUES = (".ok", ".valid", ".holds", ".identical", ".variant", ".name")
@@ -58,31 +59,15 @@ def values_in(value, path=""):
         yield f"{path} = {value}"
 
 
-def verdicts_in(result):
-    """Facts about the verdicts of each variant, in the result of `run`."""
-    for run in result["runs"]:
-        for checker, verdict in run["verdicts"].items():
-            yield f"{run['variant']}, seed {run['seed']}: {checker} is {verdict['valid']}"
-
-
 def built_in(name):
-    """What names a built-in experiment in a command. The first releases need its path."""
-    return str(Path(import_module("experiments").__file__).parent / "catalog" / f"{name}.yaml")
+    """The path of a built-in experiment."""
+    return str(CATALOG / f"{name}.yaml")
 
 
 def planned(name, *sets):
     """Each variant of a built-in experiment under these overrides, with the number of its workloads."""
-    request = import_module("experiments.request")
-    plans = request.plans_of(built_in(name), Path("runs"), request.Changes(sets=sets, repeat=1)).plans
+    plans = plans_of(built_in(name), Path("runs"), Changes(sets=sets, repeat=1)).plans
     return Counter(f"{plan.variant} with {len(plan.workloads)} workloads" for plan in plans)
-
-
-def compare_sides(*variants, **options):
-    """Compare the stored runs of variants, as programs did before there was `splitbrain.compare`."""
-    runs = [splitbrain.load_run(folder).stored for folder in sorted(Path("runs").glob("2*"))]
-    side = import_module("experiments.compare.sides").Runs
-    sides = [side(variant, [run for run in runs if run.plan.variant == variant]) for variant in variants]
-    return import_module("experiments.compare.whole").compare_sides(sides, **options)
 
 
 def overrides_called(*files, **options):
@@ -97,12 +82,12 @@ def overrides_called(*files, **options):
 
 def command(line):
     words = [*shlex.split(line, comments=True), "--json"]
-    return CliRunner().invoke(import_module("experiments.cli").cli, words, catch_exceptions=False)
+    return CliRunner().invoke(cli, words, catch_exceptions=False)
 
 
 def facts_of(step):
     if step.startswith("preview "):
-        yield from import_module("preview").facts_of(step.removeprefix("preview "))  # early releases can't import it
+        yield from preview.facts_of(step.removeprefix("preview "))
         return
     if step.startswith("python "):
         document = eval(step.removeprefix("python "))
@@ -116,8 +101,6 @@ def facts_of(step):
     yield from keys_in(document)
     if step.endswith("# exact"):
         yield from values_in(document)
-    if step.endswith("# verdicts"):
-        yield from verdicts_in(document)
 
 
 def observe(scenario):
@@ -129,7 +112,7 @@ def observe(scenario):
     for step in scenario["steps"]:
         try:
             observed[step] = sorted(set(facts_of(step)))
-        except Exception as error:  # an earlier release lacks the feature, or this version broke it
+        except Exception as error:  # the other steps still run, and the test names this one
             print(step, repr(error), file=sys.stderr)
             observed[step] = []
     return observed

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.journal import FaultHealed
-from splitbrain.experiments.plan.real_servers import has_real_servers
+from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.nodes import MS, SECOND

@@ -2,29 +2,25 @@
 
 Run it with the release's own splitbrain. It writes `behaviour.json.xz`, which has each scenario's files and steps and
 the facts that `observe.py` found. Read it with `xzless`. If scenarios are named, it keeps the others as they are.
-Write the release's `names.txt` first: it says which new methods users may override.
 """
 
 import inspect
 import json
 import lzma
-import re
 import subprocess
 import sys
-from importlib import import_module
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import yaml
-from observe import built_in
+
+from splitbrain import nodes
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.views.reference.api import members, public_definitions
 
 HERE = Path(__file__).resolve().parent
 STARTERS = ("", "--services", "--actor", "--tests", "--program python", "--server")
-SUBCLASSED = {
-    "Client": "actors.client",
-    "Raft": "actors.protocols.raft.raft",
-    "Dynamo": "actors.protocols.dynamo.dynamo",
-}
+SUBCLASSED = ("Client", "Raft", "Dynamo")
 # The lambda has the release's parameters, so a call with others fails as it would in a user's override.
 OVERRIDE = """
     def {method}(self, *args, **kwargs):
@@ -62,9 +58,8 @@ def assignments(value, path):
 
 def catalog():
     """A copy of each built-in experiment, and overrides of all the settings that it has."""
-    folder = Path(built_in("any")).parent
-    files, steps = {file.name: file.read_text() for file in sorted(folder.glob("*.py"))}, []
-    for file in sorted(folder.glob("*.yaml")):
+    files, steps = {file.name: file.read_text() for file in sorted(CATALOG.glob("*.py"))}, []
+    for file in sorted(CATALOG.glob("*.yaml")):
         document = yaml.safe_load(file.read_text())
         parts = [key for key in ("cluster", "system", "services", "workload", "params") if key in document]
         sets = [line for key in parts if isinstance(document[key], dict) for line in assignments(document[key], key)]
@@ -81,49 +76,30 @@ def parameters_of(function):
     return str(inspect.Signature(plain))[1:-1]
 
 
-def recorded_overrides(folder):
-    """The methods that the subclasses of the releases in a folder override, such as `Raft.propose`."""
-    methods = set()
-    for file in folder.glob("*/behaviour.json.xz"):
-        for name, scenario in json.loads(lzma.decompress(file.read_bytes())).items():
-            if name.startswith("subclass"):
-                methods.update(re.findall(r'"override", "([\w.]+)"', scenario["files"]["mine.py"]))
-    return methods
-
-
-def subclasses(release):
-    """The source of subclasses that override each method that is already recorded, or that the reference lists.
-
-    A recorded method can never be renamed, so a new one must not join just because it lacks an underscore.
-    """
-    recorded = recorded_overrides(release.parent)
-    listed = {line.strip().partition("(")[0] for line in (release / "names.txt").read_text().splitlines()}
+def subclasses():
+    """The source of subclasses that override each method that the API reference lists."""
+    listed = {(kind.name, member.name) for kind in public_definitions(nodes.__name__) for member in members(kind)}
     source = "import sys\n"
-    for kind, module in SUBCLASSED.items():
-        base = getattr(import_module(module), kind)
-        source += f"\nfrom {base.__module__} import {kind}\n\nclass My{kind}({kind}):\n"
-        if kind != "Client" and hasattr(base, "client_type"):  # 8c98307 has no such attribute
+    for kind in SUBCLASSED:
+        base = getattr(nodes, kind)
+        source += f"\nfrom splitbrain.nodes import {kind}\n\nclass My{kind}({kind}):\n"
+        if kind != "Client":
             source += "    client_type = MyClient\n"
         for method in sorted(set(dir(base)) - {"changed_parts"}):  # overriding it turns `check` off
-            is_listed = any(f"{owner.__name__}.{method}" in listed for owner in base.__mro__)
-            if not is_listed and f"{kind}.{method}" not in recorded:
-                continue
-            if method[0] != "_" and inspect.isfunction(function := inspect.getattr_static(base, method)):
+            is_listed = any((owner.__name__, method) in listed for owner in base.__mro__)
+            if is_listed and method[0] != "_" and inspect.isfunction(function := inspect.getattr_static(base, method)):
                 source += OVERRIDE.format(kind=kind, method=method, parameters=parameters_of(function))
     return source
 
 
-def scenario_named(name, release):
+def scenario_named(name):
     if name.startswith("new"):
         return starter(name.removeprefix("new").strip())
     if name == "catalog":
         return catalog()
     scenario = written(HERE / "scenarios" / f"{name}.yaml")
     if name.startswith("subclass"):
-        scenario["files"]["mine.py"] = subclasses(release)
-    if name == "overrides" and (file := Path(built_in("raft-vs-dynamo"))).exists():
-        (workload,) = yaml.safe_load(file.read_text())["workload"]
-        scenario["steps"] = [step.replace("WORKLOAD", workload) for step in scenario["steps"]]
+        scenario["files"]["mine.py"] = subclasses()
     return scenario
 
 
@@ -146,7 +122,7 @@ def record(release, names):
     recorded = json.loads(lzma.decompress(file.read_bytes())) if names and file.exists() else {}
     generated = ["catalog", *(f"new {option}".strip() for option in STARTERS)]
     for name in names or [*sorted(path.stem for path in HERE.glob("scenarios/*.yaml")), *generated]:
-        scenario = scenario_named(name, release)
+        scenario = scenario_named(name)
         if scenario["steps"] and (facts := facts_of(scenario)):
             recorded[name] = scenario | {"facts": facts}
             print(f"{name}: {len(facts)} of {len(scenario['steps'])} steps", flush=True)

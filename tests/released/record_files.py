@@ -1,9 +1,7 @@
-"""Record a release's own files: python tests/released/record_files.py tests/released/COMMIT [FILE...]
+"""Record a release's own files: python tests/released/record_files.py tests/released/COMMIT
 
 Run it with the splitbrain of the release's checkout. It writes `files.json.xz`, which has the files of the catalogue,
-the manual and `COMMIT/programs`, and the facts that `preview.py` finds for each experiment. If files are named, as in
-`catalog/quorums.yaml`, it runs them whole and adds their exit codes, verdicts and JSON keys. To leave out variants
-that need a real server, name the others: "FILE --variant NAME".
+the manual and `COMMIT/programs`, and the facts that `preview.py` finds for each experiment.
 """
 
 import json
@@ -13,13 +11,13 @@ from contextlib import chdir
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from observe import built_in, command
+from observe import command
 from record import facts_of
 
-from splitbrain.experiments.reference.samples import blocks_of
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.views.reference.samples import blocks_of
 
-CATALOG = Path(built_in("any")).resolve().parent
-CHECKOUT = CATALOG.parents[1]
+CHECKOUT = CATALOG.resolve().parents[1]
 
 
 def files_of_page(page):
@@ -44,17 +42,12 @@ def released_files(release):
     return files | {str(file.relative_to(release)): file.read_text() for file in programs}
 
 
-def record(release, names):
-    archive = release / "files.json.xz"
-    if names:
-        recorded = json.loads(lzma.decompress(archive.read_bytes()))
-        steps = [f"run {name} # verdicts" for name in names]
-    else:
-        recorded = {"files": released_files(release), "facts": {}}
-        steps = [f"preview {name}" for name in recorded["files"] if name.endswith(".yaml")]
-    recorded["facts"] |= facts_of({"files": recorded["files"], "steps": steps})
-    archive.write_bytes(lzma.compress(json.dumps(recorded, indent=1).encode()))
+def record(release):
+    files = released_files(release)
+    steps = [f"preview {name}" for name in files if name.endswith(".yaml")]
+    recorded = {"files": files, "facts": facts_of({"files": files, "steps": steps})}
+    (release / "files.json.xz").write_bytes(lzma.compress(json.dumps(recorded, indent=1).encode()))
 
 
 if __name__ == "__main__":
-    record(Path(sys.argv[1]), sys.argv[2:])
+    record(Path(sys.argv[1]))

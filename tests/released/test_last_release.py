@@ -1,61 +1,60 @@
-"""The last release's own files, unedited and so with today's defaults, run as `record_files.py` saw them run.
-
-A row in `CHANGES` protects only files that have the key `defaults`. So it excuses nothing here; `corrected.yaml` does.
-"""
+"""The last release's own files, unedited and so with today's defaults, run as `record_files.py` saw them run."""
 
 import json
 import lzma
-import subprocess
-import sys
 
 import pytest
-from support.releases import RELEASED, RELEASES, assert_none_lost, observed
+from support.releases import LAST, LAST_REVISION, RAISE_REVISION, assert_none_lost, observed
 
-from splitbrain.experiments.define.defaults import values_at
+from splitbrain.experiments.define.revision import REVISION
 
-LAST = RELEASES[-1]
-RECORDED = json.loads(lzma.decompress((RELEASED / LAST / "files.json.xz").read_bytes()))
-PREVIEWS = [step for step in RECORDED["facts"] if step.startswith("preview ")]
-NUMBER = "experiments.define.spec.models:ExperimentFile.defaults "
-
-
-def lost_facts(steps, folder, files=RECORDED["files"]):
-    today = observed(json.dumps({"files": files, "steps": steps}), folder)
-    return {(LAST, step): set(RECORDED["facts"][step]) - today[step] for step in steps}
+RECORDED = json.loads(lzma.decompress((LAST / "files.json.xz").read_bytes()))
+PREVIEWS = list(RECORDED["facts"])
+FIRST = "docs/reference/commands/first.yaml"
 
 
-def has_digest(facts):
-    return any(fact.startswith("digest = ") for fact in facts)
+def previewed(steps, folder, files=RECORDED["files"]):
+    return observed(json.dumps({"files": files, "steps": steps}), folder)
 
 
-def test_only_a_correction_changes_a_default():
-    """This covers the settings that no file uses, and new settings that switch a behaviour on."""
-    released = set((RELEASED / LAST / "settings.txt").read_text().splitlines())
-    today = subprocess.check_output([sys.executable, RELEASED / "settings.py"], text=True).splitlines()
-    (number,) = (line for line in released if line.startswith(NUMBER))
-    changed = {line.split()[0] for line in released - {number, *today}}
-    assert_none_lost({(LAST, "defaults"): changed | set(values_at(int(number.removeprefix(NUMBER))))})
+def name_in(fact):
+    return fact.partition(" = ")[0]
 
 
-def test_only_a_correction_changes_a_files_runs(tmp_path):
-    lost = lost_facts(PREVIEWS, tmp_path)
-    assert_none_lost(lost)
-    moved = [step.removeprefix("preview ") for (_, step), facts in lost.items() if has_digest(facts)]
-    whole_runs = {step.split()[1]: step for step in RECORDED["facts"] if step.startswith("run ")}
-    unrecorded = " ".join(file for file in moved if file not in whole_runs)
-    assert not unrecorded, f"with {LAST}'s Python, run tests/released/record_files.py {RELEASED / LAST} {unrecorded}"
-    assert_none_lost(lost_facts([whole_runs[file] for file in moved], tmp_path))
+def changed_facts(recorded, today):
+    """The recorded facts that have another value today. A setting that was removed has none."""
+    names = {"digest", *map(name_in, today)}
+    return {fact for fact in set(recorded) - today if name_in(fact) in names}
+
+
+def assert_same_runs(today):
+    changed = {step: changed_facts(RECORDED["facts"][step], facts) for step, facts in today.items()}
+    assert_none_lost(changed, RAISE_REVISION)
+
+
+def test_each_file_starts_and_only_a_new_revision_changes_its_runs(tmp_path):
+    today = previewed(PREVIEWS, tmp_path)
+    assert [step for step, facts in today.items() if not facts] == [], "see standard error"
+    if REVISION == LAST_REVISION:
+        assert_same_runs(today)
 
 
 def test_the_whole_catalogue_is_recorded():
     """`record_files.py` leaves out what the release refuses, so a broken installation would record nothing."""
     catalogue = {name for name in RECORDED["files"] if name.startswith("catalog/") and name.endswith(".yaml")}
     assert {f"preview {name}" for name in catalogue} <= set(PREVIEWS)
-    assert sum(has_digest(RECORDED["facts"][step]) for step in PREVIEWS) > 100
+    assert sum("digest" in map(name_in, facts) for facts in RECORDED["facts"].values()) > 100
 
 
+def test_a_removed_or_added_setting_is_no_change():
+    recorded = ["cluster.removed = true", "cluster.changed = 1", "cluster.same = 1", "digest = a"]
+    today = {"cluster.added = true", "cluster.changed = 2", "cluster.same = 1"}
+    assert changed_facts(recorded, today) == {"cluster.changed = 1", "digest = a"}
+
+
+@pytest.mark.skipif(REVISION != LAST_REVISION, reason="the recorded digests are those of another revision")
 def test_a_heal_that_is_a_millisecond_late_moves_the_digest(tmp_path):
-    file = "docs/reference/commands/first.yaml"
-    edited = RECORDED["files"][file].replace("leader}, for: 5s", "leader}, for: 5001ms")
-    with pytest.raises(pytest.fail.Exception, match=r"lost 2 facts: chaos\[0\]\.for_ns = 5000000000; digest = "):
-        assert_none_lost(lost_facts([f"preview {file}"], tmp_path, {file: edited}))
+    edited = RECORDED["files"][FIRST].replace("leader}, for: 5s", "leader}, for: 5001ms")
+    lost = r"lost 2 facts: chaos\[0\]\.for_ns = 5000000000; digest = .*\n.*raise REVISION, and write the upgrade step"
+    with pytest.raises(pytest.fail.Exception, match=lost):
+        assert_same_runs(previewed([f"preview {FIRST}"], tmp_path, {FIRST: edited}))

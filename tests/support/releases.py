@@ -9,7 +9,6 @@ import sys
 from pathlib import Path
 
 import pytest
-import yaml
 from support.command import ROOT
 
 RELEASED = ROOT / "tests" / "released"
@@ -35,7 +34,9 @@ FINDINGS = sorted(
 )
 DIGESTS = {RELEASED / path: digest for path, digest in json.loads((RELEASED / "digests.json").read_text()).items()}
 """A run or finding -> today's digest, if it recorded none or its system was corrected since."""
-CORRECTIONS = yaml.safe_load((RELEASED / "corrected.yaml").read_text())
+LAST = RELEASED / RELEASES[-1]
+LAST_REVISION = max(json.loads(plan.read_text())["defaults"] for plan in LAST.glob("store/*/plan.json"))
+RAISE_REVISION = "If runs are meant to change, raise REVISION, and write the upgrade step."
 INCIDENTAL = re.compile(
     r"\.ok = \d"  # the value of the metric `ok`
     r"|\.no_value\b"  # the metrics that have no value
@@ -47,32 +48,21 @@ INCIDENTAL = re.compile(
 """Facts that describe one run, and promise nothing about the next."""
 
 
-def is_corrected(release: str, step: str, fact: str) -> bool:
-    """Whether `corrected.yaml` explains why a fact of a release no longer holds."""
-    return any(
-        RELEASES.index(release) <= RELEASES.index(row["until"])
-        and re.search(row["step"], step)
-        and re.search(row["fact"], fact)
-        for row in CORRECTIONS
-    )
-
-
 def observed(scenario, folder):
-    """Step -> today's facts. In a process of its own: here the folders of the tests have the old import names."""
+    """Step -> today's facts. It runs in a process of its own, as it did when the facts were recorded."""
     command, env = [sys.executable, RELEASED / "observe.py"], {"PYTHONPATH": str(ROOT), "PATH": os.environ["PATH"]}
     subprocess.run(command, input=scenario, cwd=folder, env=env, text=True, check=True)
     return {step: set(facts) for step, facts in json.loads((folder / "observed.json").read_text()).items()}
 
 
-def assert_none_lost(lost):
-    """Fail with the first few facts of each release and step that no longer hold, unless they were wrong."""
+def assert_none_lost(lost, advice=""):
+    """Fail with the first few facts of each step that no longer hold."""
     lines = []
-    for (release, step), facts in lost.items():
-        promised = sorted((fact for fact in facts if not INCIDENTAL.search(fact)), key=len)
-        if broken := [fact for fact in promised if not is_corrected(release, step, fact)]:
-            lines.append(f"{release}: `{step[:100]}` lost {len(broken)} facts: {'; '.join(broken[:12])}")
+    for step, facts in lost.items():
+        if promised := sorted((fact for fact in facts if not INCIDENTAL.search(fact)), key=len):
+            lines.append(f"`{step[:100]}` lost {len(promised)} facts: {'; '.join(promised[:12])}")
     if lines:
-        pytest.fail("\n".join(lines), pytrace=False)
+        pytest.fail("\n".join([*lines, advice]), pytrace=False)
 
 
 def relocated(file: Path, folder: Path) -> Path:

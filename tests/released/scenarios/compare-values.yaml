@@ -1,8 +1,7 @@
-# With `defaults` the runs stay the same, so a comparison must keep its numbers and judgements too.
+# While the runs stay the same, a comparison must keep its numbers and judgements too.
 files:
   leaders.yaml: |
     name: leaders
-    defaults: 3
     cluster: {regions: {us-east-1: 2, eu-west-1: 1}}
     workload: {register: {rate: 40/s, timeout: 500ms}}
     duration: 6s

@@ -40,13 +40,8 @@ steps: |
   compare before after --metric nothing # refused
   compare both --group-by nothing # refused
   report before after --out page.html
-  python compare_sides("fast", "slow", every=True).to_json()
-  python {"ok": not compare_sides("fast", "slow", metrics=["latency_p50_ms"]).worse}
-  python import_module("experiments.compare.markdown").markdown(compare_sides("fast", "slow"))
-  python import_module("experiments.compare.junit").junit(compare_sides("fast", "slow"))
   python splitbrain.compare("before", "after").to_json()
   python splitbrain.compare("both", group_by="variant", baseline="slow", store="runs").users()
   python splitbrain.compare("both", metrics=["latency_p50_ms"]).verdict
   python splitbrain.compare("both").text(full=True)
-  python splitbrain.compare("both")._repr_html_()
   python splitbrain.compare(splitbrain.load_run("@last~1"), [splitbrain.load_run("@last")]).to_json()

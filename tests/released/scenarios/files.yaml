@@ -1,4 +1,4 @@
-# Files without `defaults`, whose faults and metrics got other defaults or definitions in some release.
+# Files with final reads, a rolling restart and a partition, whose results depend on many defaults.
 files:
   final.yaml: |
     name: final
@@ -30,7 +30,7 @@ files:
 steps: |
   run final.yaml
   check @last
-  run final.yaml --set defaults=2 --seed 2
+  run final.yaml --seed 2
   compare @last~1 @last --metric writes_lost
   run rolling.yaml
   run dynamo.yaml
