@@ -11,3 +11,6 @@ history   the recorded operations; `events/` has further events for observers
 systems/  the table of the systems that a file can name under `system:`; their code is in `protocols/` and `services/`
 state/    data structures for protocols, which need no node; likewise `versions/`, `clocks/` and `replicated_types/`
 """
+
+if __name__ == "actors":  # a checkout is on the import path, and this would load a second copy
+    raise ImportError("import `splitbrain.actors` instead of `actors`")

@@ -6,6 +6,9 @@ succeed on a busy machine too: the tests run it so. Read `commands.py` first, a 
 loads.
 """
 
+if __name__ == "benchmarks":  # a checkout is on the import path, and this would load a second copy
+    raise ImportError("import `splitbrain.benchmarks` instead of `benchmarks`")
+
 BENCHES = {
     "blind": "splitbrain.benchmarks.blind_hunt:figures",
     "check": "splitbrain.benchmarks.check:figures",

@@ -12,3 +12,6 @@ faults/     the table of faults, one file each
 mixes/      named schedules
 zoo/        mutants: systems with one bug each, which checkers must catch
 """
+
+if __name__ == "chaos":  # a checkout is on the import path, and this would load a second copy
+    raise ImportError("import `splitbrain.chaos` instead of `chaos`")

@@ -14,3 +14,6 @@ models/   links, disks, CPUs and clocks, and their impairments
 profiles/  the latencies between regions, as YAML files
 processes/  programs and real servers, in real and in virtual time
 """
+
+if __name__ == "cluster":  # a checkout is on the import path, and this would load a second copy
+    raise ImportError("import `splitbrain.cluster` instead of `cluster`")

@@ -22,9 +22,6 @@ if "SPLITBRAIN_SENT_SOURCES" in os.environ:  # on a worker of a cluster, before 
     __path__[0] = choose_package(__path__[0], os.environ.pop("SPLITBRAIN_SENT_SOURCES"))
 
 from splitbrain.lazy_exports import lazy_exports
-from splitbrain.old_names import Shadowed as Shadowed
-from splitbrain.old_names import check_packages as check_packages
-from splitbrain.old_names import install
 
 if TYPE_CHECKING:
     from splitbrain import checks, faults, nodes, servers
@@ -75,8 +72,6 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
     "nodes", "faults", "checks", "servers",
 ]
 # fmt: on
-
-install()
 
 
 def main() -> None:

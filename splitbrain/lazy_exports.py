@@ -16,7 +16,6 @@ def lazy_exports(module_name: str) -> tuple[Callable[[str], Any], Callable[[], l
     module = sys.modules[module_name]
 
     def load(name: str) -> Any:
-        # `__all__` may also have names of earlier releases, which `old_names.py` looks up after this error.
         if name not in module.__all__ or name not in _origins(module_name):
             raise AttributeError(f"module {module_name!r} has no attribute {name!r}", name=name, obj=module)
         source, original = _origins(module_name)[name]

@@ -45,7 +45,7 @@ def test_the_search_finds_modules_and_built_ins(source: str, hidden: set[str]) -
 
 
 def test_no_submodule_hides_a_name_that_its_package_uses() -> None:
-    folders = {"splitbrain": ROOT / "splitbrain", "splitbrain.compat": ROOT / "splitbrain" / "compat"}
+    folders = {"splitbrain": ROOT / "splitbrain"}
     for top in TOP_FOLDERS:
         for path in (ROOT / top).rglob("__init__.py"):
             folders[".".join(("splitbrain", *path.parent.relative_to(ROOT).parts))] = path.parent

@@ -94,7 +94,7 @@ def state():
         "environment": {name: value for name, value in os.environ.items() if not name.startswith("RAY_AUTH_")},
         "folder": (here, tempfile.tempdir, umask),
         "path": list(sys.path),
-        "finders": [finder for finder in sys.meta_path if type(finder).__module__ != "splitbrain.old_names"],
+        "finders": list(sys.meta_path),
         "modules": [name for name, file in files.items() if name in ("helper", "late", "store")],
         "interpreter": (sys.getrecursionlimit(), sys.getswitchinterval(), sys.gettrace(), csv.field_size_limit()),
         "hooks": (sys.excepthook, sys.unraisablehook, threading.excepthook, faulthandler.is_enabled()),

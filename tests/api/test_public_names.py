@@ -11,7 +11,8 @@ from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.experiments.define.plan.declared_values import imported
-from splitbrain.experiments.views.reference.api import MODULES, public_definitions
+from splitbrain.experiments.measure.workloads.register import Register
+from splitbrain.experiments.views.reference.api import MODULES, members, public_definitions
 
 ROOT = Path(__file__).parents[2]
 PACKAGES = "actors|chaos|cluster|experiments"
@@ -39,7 +40,7 @@ def test_the_search_for_private_names_finds_each_form():
         "from splitbrain.nodes import (\n Actor,\n Slot)",
         "from actors.node import Actor",
         "import splitbrain.actors.node",
-        "splitbrain.check_packages()",
+        "splitbrain.lazy_exports()",
     ):
         assert private_names(text), text
 
@@ -92,12 +93,6 @@ def test_a_wrong_name_is_an_error_as_in_any_module():
         from splitbrain.nodes import Actr  # noqa: F401
 
 
-def test_names_that_have_no_use_any_more_work_but_are_not_public():
-    assert splitbrain.check_packages() is None
-    assert issubclass(splitbrain.Shadowed, ImportError)
-    assert {"Shadowed", "check_packages"}.isdisjoint(splitbrain.__all__)
-
-
 def test_a_module_imports_only_the_names_that_are_used():
     code = """
 import sys, splitbrain, splitbrain.nodes, splitbrain.faults, splitbrain.checks
@@ -114,6 +109,17 @@ assert not {"numpy", "duckdb", "ray", "splitbrain.actors.protocols.raft"} & set(
 def test_the_reader_of_untrusted_files_knows_the_public_names(name):
     module = import_module(name)
     assert all(imported(name, public) is getattr(module, public) for public in module.__all__)
+
+
+@pytest.mark.parametrize("package", ["experiments.workloads", "splitbrain.experiments.workloads"])
+def test_the_reader_of_stored_source_finds_the_workloads_under_their_stored_paths(package):
+    assert imported(f"{package}.register", "Register") is Register
+
+
+def test_the_reference_lists_the_methods_that_the_guides_override():
+    kinds = public_definitions("splitbrain.nodes")
+    listed = {f"{kind.name}.{member.name}" for kind in kinds for member in members(kind)}
+    assert {"Raft.propose", "Workload.final_calls"} <= listed
 
 
 def test_a_file_may_import_all_names_at_once(tmp_path):

@@ -171,23 +171,6 @@ def test_the_example_of_the_docstring_runs(tmp_path: Path) -> None:
     assert len(list((tmp_path / "runs").iterdir())) == 2
 
 
-def test_packages_of_the_users_by_our_old_names_are_theirs(tmp_path: Path) -> None:
-    (tmp_path / "actors").mkdir()
-    (tmp_path / "actors" / "__init__.py").write_text("MINE = 1")
-    code = (
-        "import splitbrain, actors; actors.MINE; from cluster.fabric import FabricError as one; "
-        "from splitbrain.cluster.fabric import FabricError as two; assert one is two"
-    )
-    done = subprocess.run(
-        [sys.executable, "-c", code],
-        env={"PYTHONPATH": f"{tmp_path}:{ROOT}"},
-        capture_output=True,
-        text=True,
-        cwd=tmp_path,
-    )
-    assert done.returncode == 0, done.stderr
-
-
 @pytest.mark.parametrize("wrong", [{"runs": 0}, {"runs": "2"}, {"seed": -1}, {"seed": 1 << 63}, {"shrink_runs": -1}])
 def test_a_hunt_refuses_a_number_out_of_range(wrong, tmp_path):
     with pytest.raises(BadRequest, match=f"^{next(iter(wrong))} is .* must be a whole number"):

@@ -7,10 +7,10 @@ from unittest.mock import Mock
 import msgspec
 import pytest
 from support.command import SMALL, splitbrain, write
+from support.stores.listing import runs
 
 from splitbrain.chaos.controller import Controller
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.views.periods.table import shown_periods
 

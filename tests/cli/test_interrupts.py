@@ -12,10 +12,11 @@ import pytest
 from support.command import LONG, SMALL, ended, splitbrain, start, write
 from support.fabrics.processes import processes_marked
 from support.requirements import require
+from support.stores.listing import runs
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.available_cores import cores
-from splitbrain.experiments.results.store import StoredRun, runs
+from splitbrain.experiments.results.store import StoredRun
 
 
 @pytest.fixture

@@ -6,8 +6,7 @@ import shutil
 import pytest
 from support.command import splitbrain, write
 from support.stores.damage import without_checksums
-
-from splitbrain.experiments.results.store import runs
+from support.stores.listing import runs
 
 ALONE = "name: tiny\ncluster: {nodes: 1}\nsystem: raft\nworkload: {register: {rate: 20/s}}\nduration: 500ms\n"
 VARIANTS = ALONE + "variants: {a: {}, b: {cluster.fsync: 5ms}}\n"

@@ -5,9 +5,10 @@ import shutil
 
 import pytest
 from support.command import TWO, splitbrain
+from support.stores.listing import runs
 
 from splitbrain.cluster.failures import FabricError
-from splitbrain.experiments.results.store import StoreError, runs
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.run import batch, runner
 from splitbrain.experiments.tools.capacity.tip import probes
 

@@ -5,8 +5,8 @@ import io
 import pytest
 from msgspec.structs import replace
 from support.command import splitbrain
+from support.stores.listing import runs
 
-from splitbrain.experiments.results.store.folder import runs
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.group_answer import judged_together

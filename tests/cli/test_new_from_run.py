@@ -9,10 +9,11 @@ from hypothesis import strategies as st
 from support.command import SMALL, refused, splitbrain, write
 from support.releases import MADE_IN, RELEASED, digest_of, runs_program
 from support.requirements import skip_without
+from support.stores.listing import runs
 
 from splitbrain.experiments.define.spec.catalogue import names_of_experiments
 from splitbrain.experiments.results.store import create, find_run, open_run
-from splitbrain.experiments.results.store.folder import AS_GIVEN, runs
+from splitbrain.experiments.results.store.folder import AS_GIVEN
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.tools.debug.debugger.target import needs_trust
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from support.command import SMALL, TWO, refused, splitbrain, write
 from support.outside.grafana_fake import TOKEN, FakeGrafana, serving
+from support.stores.listing import runs
 
 from splitbrain.benchmarks import sim_scale
-from splitbrain.experiments.results.store import runs
 
 SURGE = """\
 name: surge

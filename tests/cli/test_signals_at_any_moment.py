@@ -14,11 +14,12 @@ import pytest
 from support.command import LONG, SMALL, ended, splitbrain, start, write
 from support.fabrics.processes import processes_marked
 from support.requirements import require
+from support.stores.listing import runs
 from support.waiting import until
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.ray_fabric.startup.reaper import processes_of
-from splitbrain.experiments.results.store import load_recording, runs
+from splitbrain.experiments.results.store import load_recording
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(300)]
 

@@ -12,12 +12,12 @@ from unittest.mock import Mock
 import pytest
 from support.command import LONG, ROOT, SMALL, splitbrain, write
 from support.requirements import skip_without
+from support.stores.listing import runs
 from support.waiting import PATIENCE_S, until
 
 from splitbrain import load_run
 from splitbrain.cluster.fabric import FabricError, Progress
 from splitbrain.cluster.sim.simulation import Simulator
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.side_by_side import side_by_side

@@ -5,8 +5,7 @@ from pathlib import Path
 import duckdb
 import pytest
 from support.command import SMALL, splitbrain, write
-
-from splitbrain.experiments.results.store import runs
+from support.stores.listing import runs
 
 QUICK = SMALL.replace("3s", "2s")
 NUMBERS = ",".join(map(str, range(3, 1003)))

@@ -14,8 +14,9 @@ from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.control import SimControl
-from splitbrain.cluster.sim.fabric import loop_of, run_loop
+from splitbrain.cluster.sim.fabric import loop_of
 from splitbrain.cluster.sim.script import ScriptRecordingControl, ScriptRecordingLoop, script_of
+from splitbrain.cluster.sim.simulation import Simulator
 
 STEPS = (
     Step("partition", Partition(isolate=("n1",)), at_ns=300 * MS, for_ns=400 * MS),
@@ -50,7 +51,7 @@ def test_writing_it_down_changes_nothing_of_the_run(setup):
             loop.record_loads()
             loop.record(loop.traffic())
         else:
-            run_loop(loop, whoever, lambda _: None)
+            Simulator(loop, whoever).run()
         loops.append((loop.hexdigest(), loop.delivered))
     assert loops[0] == loops[1]
 

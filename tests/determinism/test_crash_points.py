@@ -17,7 +17,7 @@ from splitbrain.actors.settings import MS, Settings
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.crash_points import CrashPoint, WritesLoop
-from splitbrain.cluster.sim.fabric import run_loop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.cli.check import check
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.run.crash_points import CrashPointFailed, Explored, explore, verdict_of, writes_of
@@ -170,7 +170,7 @@ def keep(keeper: type[Actor], point: CrashPoint | None) -> tuple[WritesLoop, set
     setup = small_setup(servers, clients, duration_ns=120 * MS, fsync_ns=8 * MS)
     journal = Journal(None, host="sim", origin_ns=0)
     loop = WritesLoop(setup, journal, Script(), point=point)
-    run_loop(loop, Script(), lambda _: None)
+    Simulator(loop, Script()).run()
     journal.flush()
     told = {entry.item.number for entry in journal.entries if isinstance(entry.item, Acknowledged)}
     return loop, told - set(loop.nodes[0].disk.load().logs.get("numbers", []))

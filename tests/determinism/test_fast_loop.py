@@ -12,9 +12,9 @@ from splitbrain.cluster.journal import Entry, Journal
 from splitbrain.cluster.models.capacity import Cost, MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.nic import NicModel
-from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.run.runner import controller_of, setup_of
 
@@ -47,7 +47,7 @@ def with_capacity(setup: Setup) -> Setup:
 def run(kind: type[SimLoop], plan: Plan) -> tuple[SimLoop, list[Entry]]:
     director, journal = controller_of(plan), Journal(None, host="sim", origin_ns=0)
     loop = kind(with_capacity(setup_of(plan, name="test")), journal, director)
-    run_loop(loop, director, lambda _: None)
+    Simulator(loop, director).run()
     journal.flush()
     return loop, journal.entries
 

@@ -13,8 +13,8 @@ from splitbrain.actors.client import Client
 from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.fast_loop import FastLoop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.run.runner import controller_of, setup_of
@@ -60,7 +60,7 @@ def ran(kind: type[Actor], handled: Any) -> tuple[list[str], Counter[str]]:
         actors = tuple(replace(spec, kind=own) if spec.kind is kind else spec for spec in setup.actors)
         loop_kind = PythonLoop if handled is None else FastLoop
         loop = loop_kind(replace(setup, actors=actors), Journal(None, host="sim", origin_ns=0), controller)
-        run_loop(loop, controller, lambda _: None)
+        Simulator(loop, controller).run()
         digests.append(loop.hexdigest())
     return digests, counts
 

@@ -9,11 +9,11 @@ import pytest
 from support.fabrics.machines import STORE, Machines
 from support.fabrics.network import Network
 from support.requirements import require
+from support.stores.listing import runs
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import HostClock
-from splitbrain.experiments.results.store import runs
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
 

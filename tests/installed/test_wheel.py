@@ -1,4 +1,4 @@
-"""What pip installs, in a project of the user's that has packages by our old names."""
+"""What pip installs, in a project of the user's that has packages with the names of our top folders."""
 
 import fcntl
 import os
@@ -44,12 +44,6 @@ def test_both_are_there():
     runs = splitbrain.run("mine.yaml")
     assert runs.ok
     assert runs.runs[0].stored.origin.commit == splitbrain.load_run("@last").stored.origin.commit
-
-def test_a_program_of_an_earlier_release_finds_what_the_project_lacks():
-    from actors.node import Actor
-    from cluster.fabric import FabricError
-    import splitbrain.actors.node
-    assert Actor is splitbrain.actors.node.Actor
 """,
 }
 
@@ -100,7 +94,7 @@ def test_only_the_package_and_its_plugin_are_installed(installed):
 
 
 def test_a_project_with_packages_of_these_names_runs_its_own_and_ours(installed, project):
-    assert "2 passed" in python("-m", "pytest", "-q", "-p", "no:cacheprovider", site=installed, cwd=project)
+    assert "1 passed" in python("-m", "pytest", "-q", "-p", "no:cacheprovider", site=installed, cwd=project)
     python("-P", "-m", "splitbrain", "run", "mine.yaml", site=installed, cwd=project)  # as the command is started
 
 

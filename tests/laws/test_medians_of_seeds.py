@@ -11,6 +11,7 @@ import duckdb
 import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
+from support.stores.listing import runs
 from support.stores.made_harms import on_topic
 
 from splitbrain.experiments.compare.designs.values import metric_text
@@ -19,7 +20,6 @@ from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.table import cells_of, period_table
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.cells import on_users
 from splitbrain.experiments.views.periods.steps import table_by_step

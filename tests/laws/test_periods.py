@@ -9,10 +9,11 @@ import pytest
 from support.laws.period_designs import true_blocks, true_scenarios
 from support.laws.period_files import DESIGNS, draw_crowded_file, draw_file, draw_refusing_file
 from support.laws.periods import command, robust, run_file, sums, true, unmoved
+from support.stores.listing import runs
 
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics import columns
-from splitbrain.experiments.results.store import runs, tables
+from splitbrain.experiments.results.store import tables
 
 RELEASED_STORES = sorted((Path(__file__).parents[1] / "released").glob("*/store"))
 BATCH = 5 * len(DESIGNS)

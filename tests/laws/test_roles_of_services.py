@@ -14,7 +14,7 @@ from splitbrain.experiments.cli.live_view import leader_words
 from splitbrain.experiments.define.spec import mixes
 from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.define.spec.service_roles import ambiguous_roles
-from splitbrain.experiments.define.spec.warning_checks import warnings_for
+from splitbrain.experiments.define.spec.warning_checks import named_warnings
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.timeline import timeline_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
@@ -88,7 +88,7 @@ def test_only_an_ambiguous_role_gets_a_warning(stack, word):
     file = file_model().model_validate(document(stack, [{"at": "1s", "pause": {"nodes": word}, "for": "1s"}]))
     sizes = [servers for system, servers in stack.values() if system in ELECTING]
     is_clear = " of " in word or len(sizes) < 2 or sizes.count(1) == len(sizes) - 1
-    assert sum(f"`{word} of " in message for _, message in warnings_for(file)) == (not is_clear)
+    assert sum(f"`{word} of " in message for _, message, _ in named_warnings(file, None)) == (not is_clear)
 
 
 @pytest.mark.parametrize("mix", mixes.names())

@@ -12,13 +12,13 @@ import pytest
 from msgspec.structs import replace
 from support.command import splitbrain as command
 from support.stores import made_periods
+from support.stores.listing import runs as stored_runs
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.scenario import LeftOut, ScenarioPlan
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store.folder import runs as stored_runs
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import PoolSteps, UserGroup
 from splitbrain.experiments.results.survival.builder import survival_of

@@ -11,13 +11,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.command import splitbrain
+from support.stores.listing import runs
 
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.metrics.downtime import table_with
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan, windows_of
-from splitbrain.experiments.results.store import runs, users
+from splitbrain.experiments.results.store import users
 from splitbrain.experiments.results.store.recorded import recording_of
 from splitbrain.experiments.results.store.users import load_table
 

@@ -11,9 +11,9 @@ from support.command import splitbrain, write
 from support.laws.period_files import draw_file
 from support.laws.period_sql import MS, nearest_rank
 from support.laws.periods import run_file, truth_of, untrue_gaps
+from support.stores.listing import runs
 
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import runs
 
 LACKING = """
     WITH reads AS (

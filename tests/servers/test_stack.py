@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 from support.command import splitbrain as command
 from support.real_servers import needs
+from support.stores.listing import runs
 
 import splitbrain
-from splitbrain.experiments.results.store import runs
 
 pytestmark = [pytest.mark.long, needs("virtual-servers", "postgres", "nginx")]
 

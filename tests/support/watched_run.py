@@ -18,8 +18,8 @@ from splitbrain.actors.service_engine import ServiceEngine
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.define.plan.actors import topology_of, with_plan
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec.document import tree_of
@@ -96,7 +96,7 @@ def watched_run(document: dict[str, Any]) -> tuple[Recording, WatchedLoop]:
     loop.recorder = MessageRecorder(journal)
     with pytest.MonkeyPatch.context() as patch:
         _Watcher(loop).install(patch)
-        run_loop(loop, director, lambda _: None)
+        Simulator(loop, director).run()
     journal.flush()
     return with_plan(record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, journal.entries), plan), loop
 

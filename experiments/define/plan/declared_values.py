@@ -29,9 +29,17 @@ from splitbrain.actors.settings import Unit
 
 PACKAGES = re.compile(
     r"splitbrain\.(nodes|faults|"
-    r"(actors|chaos|cluster\.(journal|control|models)|experiments\.(measure\.)?workloads)(\.[a-z][a-z0-9_]*)*)"
+    r"(actors|chaos|cluster\.(journal|control|models)|experiments\.measure\.workloads)(\.[a-z][a-z0-9_]*)*)"
 )
 """The modules that the source may make this process import."""
+STORED_PATHS = {
+    "actors": "splitbrain.actors",
+    "chaos": "splitbrain.chaos",
+    "cluster": "splitbrain.cluster",
+    "experiments.workloads": "splitbrain.experiments.measure.workloads",
+    "splitbrain.experiments.workloads": "splitbrain.experiments.measure.workloads",
+}
+"""A package that the source in a stored run may name, but that can't be imported -> where its modules are."""
 MAX_PARTS = 10_000  # of one value or type
 MAX_NUMBER = 1 << 128
 
@@ -81,8 +89,9 @@ class Dotted(NamedTuple):
 
 def imported(module: str, name: str) -> Any:
     """The result of `from module import name` for an allowed module or `STANDARD`; else the `Dotted` name."""
-    if module.partition(".")[0] in ("actors", "chaos", "cluster", "experiments"):  # the import paths of old releases
-        module = f"splitbrain.{module}"
+    for stored, package in STORED_PATHS.items():
+        if module == stored or module.startswith(f"{stored}."):
+            module = package + module.removeprefix(stored)
     dotted = f"{module}.{name}"
     if PACKAGES.fullmatch(module) and not name.startswith("__"):
         with suppress(ImportError, AttributeError):

@@ -23,9 +23,9 @@ MEMBERS: dict[str, str] = {
     "Comparison": "verdict gate text users windows to_frame to_json",
     "Promise": "done end",
     "Failed": "__init__",
-    "Workload": "* call",
+    "Workload": "* call final_calls",
     "Client": "functions next_call value_for request_for on_reply",
-    "Raft": "",
+    "Raft": "propose",
     "Dynamo": "",
     "RaftSettings": FIELDS,
     "DynamoSettings": FIELDS,
@@ -118,8 +118,9 @@ def members(defined: Definition) -> list[Definition]:
 
 
 def _in_base(defined: Definition, name: str) -> Definition:
-    """A member that a class inherits from its first base."""
-    base = getattr(import_module(defined.module), defined.name).__base__
+    """A member that a class inherits."""
+    bases = getattr(import_module(defined.module), defined.name).__mro__
+    base = next(base for base in bases if name in vars(base))
     return _definitions(getattr(definition(base.__module__, base.__name__).node, "body", []), base.__module__)[name]
 
 

@@ -6,12 +6,12 @@ import threading
 import time
 
 import pytest
+from support.stores.listing import runs
 
 import splitbrain
 from splitbrain.cluster.engine import drive
 from splitbrain.cluster.guard import watchdog
 from splitbrain.experiments.define.spec import InvalidFile
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.tools.search.explore import exploring
 from splitbrain.experiments.tools.search.explore.search import Limits
 from splitbrain.experiments.tools.search.explore.target import Bounds, read_target

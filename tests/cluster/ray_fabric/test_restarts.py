@@ -5,6 +5,7 @@ import time
 import pytest
 from support.command import splitbrain
 from support.fabrics.stage import Stage, crash, step
+from support.stores.listing import runs
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.controller import Step
@@ -13,7 +14,6 @@ from splitbrain.chaos.faults.restart import Restart
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, NodeStarted
 from splitbrain.cluster.ray_fabric.coordination.restarts import Restarts
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.store.recorded import recording_of
 
 SLOW_IMPORT = """

@@ -11,13 +11,14 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
+from support.stores.listing import runs
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.ray_fabric import connection, started_tasks, tasks
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
-from splitbrain.experiments.results.store import load_recording, runs
+from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished
 

@@ -15,11 +15,10 @@ from rich.console import Console
 from support.command import Said, splitbrain, write
 from support.stores.compared_runs import compared, side, stored
 
-from splitbrain.compat.amounts import format_value
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.compare import words as told
 from splitbrain.experiments.compare.comparison import ShiftRow
-from splitbrain.experiments.views.report.comparison_page import comparison_page
+from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
@@ -114,9 +113,9 @@ class TestTerminal:
         comparison = example("old", "new")
         line = "new is worse than old: it fails check linearizable, in 2 of 5 runs, "
         line += "and has latency p99 of 130 ms, not 100 ms."
-        page = re.sub(r"<[^>]*>", " ", join(comparison_page(comparison, {}).head))
+        page = re.sub(r"<[^>]*>", " ", join(changes.verdict(comparison)))
         assert all(line in " ".join(view.split()) for view in (shown(comparison), markdown(comparison), page))
-        body = re.sub(r"(?s)<(script|style).*?</\1>|<[^>]*>", " ", comparison_page(comparison, {}).html())
+        body = re.sub(r"<[^>]*>", " ", join([changes.verdict(comparison), changes.details(comparison)]))
         for text in (shown(comparison), markdown(comparison), junit(comparison).decode(), body):
             assert not re.search(r"\bb\b|\bHolm\b|geometric", text)
 
@@ -142,14 +141,6 @@ class TestTitles:
 
 
 class TestFigures:
-    @pytest.mark.parametrize(
-        ("value", "unit", "text"),
-        [(0.98765, "share", "98.77%"), (12.345, "ms", "12.3 ms"), (1234.5, "ops/s", "1,234 ops/s"), (3, "count", "3"),
-         (None, "ms", "-"), (2_000_000, "bytes", "2,000,000 B"), (0.00123, "ms", "0.00123 ms")],
-    )  # fmt: skip
-    def test_a_figure_has_its_unit(self, value: float | None, unit: str, text: str) -> None:
-        assert format_value(value, unit) == text
-
     @pytest.mark.parametrize(
         ("ratio", "text"), [(1.25, "+25.0%"), (0.5, "-50.0%"), (1.0, "0.0%"), (0.9999, "0.0%"), (3.14, "x3.14")]
     )

@@ -9,7 +9,8 @@ from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides, grouped
 from splitbrain.experiments.results.store import StoredRun
-from splitbrain.experiments.views.report.comparison_page import comparison_page
+from splitbrain.experiments.views.report import changes
+from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
@@ -24,7 +25,8 @@ def seeds(p50_ms: float, **more: Any) -> list[StoredRun]:
 def views(comparison: Comparison) -> list[str]:
     out = StringIO()
     print_comparison(Console(file=out, width=80, markup=False), comparison)
-    return [out.getvalue(), markdown(comparison), junit(comparison).decode(), comparison_page(comparison, {}).html()]
+    page = join([changes.verdict(comparison), changes.details(comparison)])
+    return [out.getvalue(), markdown(comparison), junit(comparison).decode(), page]
 
 
 @pytest.mark.parametrize(

@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.compared_runs import compared, side, stored
 
-from splitbrain.compat.compare import headline
 from splitbrain.experiments.compare import Runs, compare_sides, words
+from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.define.plan import WorkloadPlan
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -63,15 +63,13 @@ class TestWords:
         self, metric: str, before: list[float], after: list[float]
     ) -> None:
         found = compared(metric, before, after)
-        assert headline(found, "b") == "No difference that matters was found between a and b."
+        assert result(found) == "No difference that matters was found between a and b."
         assert [word for word, _ in words.by_word(found.shown)] == ["small change"]
         assert "no detectable" not in markdown(found, full=True) + junit(found).decode()
         assert (found.to_json()["metrics"][0]["word"], found.changed) == ("no detectable change", False)
 
     def test_an_interval_around_zero_is_no_small_change(self) -> None:
-        assert headline(compared("latency_p99_ms", BASE, times(1.0)), "b").endswith(
-            "that matters was found between a and b."
-        )
+        assert result(compared("latency_p99_ms", BASE, times(1.0))).endswith("that matters was found between a and b.")
 
     def test_nor_is_one_that_may_be_chance_among_so_many_metrics(self) -> None:
         a, b = (

@@ -4,7 +4,6 @@ import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import compared, side
 
-from splitbrain.compat.compare import headline
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED
 from splitbrain.experiments.compare.answer.finding import Finding
@@ -91,16 +90,6 @@ def test_doubts_keep_their_order_and_none_is_said_twice():
 
 def test_the_result_is_one_paragraph():
     assert result(compared(P50, [100], [101])).endswith(f"differ. O{ONE_SEED[1:]}.")
-
-
-@pytest.mark.parametrize("has_points", [False, True])
-def test_a_headline_is_the_result_without_the_other_sides(has_points):
-    values_ms = {"old": [100, 101, 102], "slow": [300, 302, 307], "fast": [10, 10.1, 10.2]}
-    comparison = medians(**values_ms)
-    if has_points:
-        comparison = replace(comparison, points=(comparison,))
-    for letter, name in (("b", "slow"), ("c", "fast")):
-        assert headline(comparison, letter) == result(medians(old=values_ms["old"], **{name: values_ms[name]}))
 
 
 def test_the_json_has_each_outcome_with_its_sentence_under_the_released_titles():

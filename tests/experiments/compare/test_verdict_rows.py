@@ -4,8 +4,8 @@ import pytest
 import scipy
 from support.stores.compared_runs import stored
 
-from splitbrain.compat.compare import headline
 from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare.answer.verdict import result
 
 
 class TestVerdicts:
@@ -56,7 +56,7 @@ class TestVerdicts:
         comparison = compare_sides([Runs("a", a), Runs("b", b)])
         (found,) = comparison.judged
         assert found.word == word
-        assert ("may be chance" in headline(comparison, "b")) == (word == "unknown")
+        assert ("may be chance" in result(comparison)) == (word == "unknown")
         if found.p is not None and fabric == "sim":
             assert found.p == pytest.approx(scipy.stats.fisher_exact([[one, 8 - one] for one in violated]).pvalue)
 

@@ -1,9 +1,8 @@
-"""The texts of values, of changes and of verdicts, and the names of the metrics that are shown."""
+"""The texts of changes and of verdicts, and the names of the metrics that are shown."""
 
 import pytest
 from support.stores.compared_runs import stored
 
-from splitbrain.compat.amounts import format_value
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import JudgedRow
 from splitbrain.experiments.compare.metrics.shown_metrics import shown_metrics
@@ -16,14 +15,6 @@ from splitbrain.experiments.text.lists import listed
 )
 def test_a_ratio_is_a_percentage_until_it_is_twofold(ratio, text):
     assert words.relative(ratio) == text
-
-
-@pytest.mark.parametrize(
-    ("value", "unit", "text"),
-    [(0.125, "share", "12.50%"), (12.34, "ms", "12.3 ms"), (1234.6, "ms", "1,235 ms"), (7, "count", "7")],
-)
-def test_a_value_has_three_digits_and_its_unit(value, unit, text):
-    assert format_value(value, unit) == text
 
 
 def test_a_list_is_cut_only_if_two_names_or_more_are_saved():

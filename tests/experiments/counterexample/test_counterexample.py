@@ -8,9 +8,10 @@ import pytest
 import yaml
 from support.command import splitbrain
 
+from splitbrain.experiments.define.spec.finding_header import header_of
 from splitbrain.experiments.run.trial import Trial, try_document
 from splitbrain.experiments.tools.search.counterexample import file as counterexample
-from splitbrain.experiments.tools.search.counterexample.file import keep, marks_of
+from splitbrain.experiments.tools.search.counterexample.file import keep
 from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
 from splitbrain.experiments.tools.search.counterexample.nearest import named, neighbours
 
@@ -44,7 +45,7 @@ def test_it_is_an_experiment_that_fails_again_by_itself(file):
 
 def test_run_fails_with_it_too(file, tmp_path):
     said = splitbrain("run", file, "--json", store=tmp_path)
-    assert (said.code, said.document["runs"][0]["digest"]) == (1, marks_of(file.read_text()).digest)
+    assert (said.code, said.document["runs"][0]["digest"]) == (1, header_of(file.read_text()).digest)
 
 
 def test_replay_gives_the_same_digest_and_the_same_violation(file):
@@ -143,7 +144,7 @@ def test_an_interrupt_keeps_what_was_made_smaller_so_far(tmp_path, monkeypatch):
 
 
 def test_any_other_file_has_no_marks():
-    assert marks_of("name: x\n# digest: of what\n") is None
+    assert header_of("name: x\n# digest: of what\n") is None
 
 
 def test_a_long_schedule_has_a_neighbour_for_each_step_and_not_for_each_shift():

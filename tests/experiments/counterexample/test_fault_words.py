@@ -1,10 +1,9 @@
-"""The sentences for faults name real faults, and agree with the number of their nodes."""
+"""The sentences for faults agree with the number of their nodes."""
 
 import pytest
 from support.command import SMALL
 
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.compat.fault_words import BEGINS, ENDS, NOUNS
 from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.measure.recording import FaultRecord
@@ -16,10 +15,6 @@ TOPOLOGY = topology_of(plan_of(parse(SMALL, "small.yaml").plain()))
 
 def record(fault: str, nodes: tuple[int, ...], detail: str) -> FaultRecord:
     return FaultRecord(number=0, fault=fault, planned_ns=0, injected_ns=0, healed_ns=1, nodes=nodes, detail=detail)
-
-
-def test_the_tables_name_only_faults_that_exist():
-    assert {*BEGINS, *ENDS, *NOUNS} <= set(FAULTS)
 
 
 def test_each_fault_has_a_start_and_an_end_that_differ():

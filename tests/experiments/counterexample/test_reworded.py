@@ -8,7 +8,6 @@ import pytest
 from msgspec.structs import replace
 from support.command import splitbrain, write
 
-from splitbrain.compat.story import story_of
 from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
@@ -16,6 +15,7 @@ from splitbrain.experiments.results.anomalies.contradictions import Interval, co
 from splitbrain.experiments.results.store import find_run
 from splitbrain.experiments.results.store.source import Source, opened
 from splitbrain.experiments.run.trial import Trial, plan_of, try_document
+from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
 from splitbrain.experiments.tools.search.counterexample.shrink import shrink
 
 WORDS = "log matching: operation 1 (read by process 1) of key k9 at index 2, and the leader of term 7; message 3"
@@ -56,10 +56,10 @@ def reworded(violations: tuple[Violation, ...]) -> tuple[Violation, ...]:
 def test_a_story_selects_and_marks_the_same_lines(text: str) -> None:
     document = parse(text, "story.yaml").plain()
     trial, plan = try_document(document, with_digest=False), plan_of(document)
-    ((name, reason),) = trial.reasons.items()
-    story = story_of(plan, WORDS, violations=reworded(trial.violations[name]))
-    assert any(line.is_named for line in story)
-    assert story == story_of(plan, reason), "the sentence of a verdict without violations gives the same story"
+    (violations,) = trial.violations.values()
+    story = causal_story(plan, reworded(violations))
+    assert any(row.lstrip().startswith(">") for row in story)
+    assert story == causal_story(plan, violations)
 
 
 def test_a_shrink_keeps_the_same_property_and_gives_the_same_file() -> None:

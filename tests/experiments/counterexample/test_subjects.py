@@ -1,22 +1,20 @@
-"""A story follows the message, the transfers or the election that the checker's reason is about."""
+"""A story follows the message or the transfers that the checker's reason is about."""
 
 import re
 
-import pytest
-
-from splitbrain.compat.story import story_of
 from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.measure.checkers.anomalies import named
 from splitbrain.experiments.measure.checkers.old_verdicts import mentions
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
+from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
 
 LOG = """
 name: log
 cluster: {latency: lan, inside_region: 10ms}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s}}
-  log: {nodes: 3, broker: {partitions: 1, lag: 200ms, fetch_every: 50ms, timeout: 300ms, mutant: MUTANT}}
+  log: {nodes: 3, broker: {partitions: 1, lag: 200ms, fetch_every: 50ms, timeout: 300ms, mutant: answers-alone}}
   keeper: {keeper: {session: 200ms, beat_every: 50ms}}
   consumer: {worker: {timeout: 300ms}}
   inbox: {inbox: {}}
@@ -45,51 +43,22 @@ def document_of(text: str):
     return parse(text, "story.yaml").plain()
 
 
-def story(text: str, reason: str | None = None) -> str:
+def story(text: str) -> str:
     document = document_of(text)
-    violations = ()
-    if reason is None:
-        (violations,) = try_document(document, with_digest=False).violations.values()
-    return "\n".join(line.written() for line in story_of(plan_of(document), reason or "", violations=violations))
+    (violations,) = try_document(document, with_digest=False).violations.values()
+    return "\n".join(causal_story(plan_of(document), violations))
 
 
-def test_a_message_is_followed_from_its_client_to_its_effect():
-    shown = story(LOG.replace(", mutant: MUTANT", ""), "message 9 took effect twice")
-    for line in (
-        r"c1/\d: send\(k\d+, 9\) succeeds",
-        r"producer1: log.append\(partition 0, message 9\) succeeds at offset \d+ .* answered by log\d",
-        r"consumer1: log.read\(partition 0\) returns message 9 at offset \d+",
-        r"consumer1: inbox.take\(message 9\) succeeds",
-        r"message 9 takes effect at inbox1",
-        r"read\(\) returns \d+ messages, with message 9 once",
-    ):
-        assert re.search(f"(?m)^>.*{line}", shown), shown
-
-
-def test_a_lost_message_is_shown_with_the_leader_that_reused_its_offset():
-    shown = story(LOG.replace("MUTANT", "answers-alone"))
-    order = r"succeeds at offset (\d+).*log[23] becomes leader of partition 0.*at offset \1, the offset of.*without"
+def test_a_lost_message_is_shown_from_its_client_to_the_next_leader():
+    shown = story(LOG)
+    order = r"c1 -> producer1: send\(.*producer1 -> log1: append\(.*log1 crashes.*-> log[23]: .*role=leader"
     assert re.search(order, shown, re.DOTALL), shown
 
 
 def test_a_wrong_total_is_shown_with_the_saga_that_stopped_half_way():
     shown = story(SAGA)
-    found = re.search(r"bank1: east.do\(east/k\d -\d+, for operation (\d+)\) is sent, outcome unknown", shown)
-    assert found, shown
-    assert re.search(rf"transfer\(east/k\d -\d+, west/k\d \+\d+\) fails .*operation {found[1]},", shown), shown
-
-
-@pytest.mark.parametrize(
-    ("reason", "has_votes"),
-    [
-        ("n1 and n2 were both elected in term 1", True),
-        ("n1 violated an invariant after handling Vote(term=1, granted=True) from n2", True),
-        ("n1 and n2 were both elected in term 7", False),
-        ("at index 2 n1 committed something else", False),
-    ],
-)
-def test_votes_are_shown_for_the_election_in_question(reason: str, has_votes: bool):
-    assert bool(re.search(r"n\d votes for n\d in term 1", story(RAFT, reason))) == has_votes
+    order = r"c1 -> bank1: transfer\(.*bank1 -> east1: do\(.*ok\s+\(lost\).*refused:\s+timed-out"
+    assert re.search(order, shown, re.DOTALL), shown
 
 
 def test_each_way_of_naming_an_operation_is_understood():

@@ -8,7 +8,7 @@ import pytest
 from splitbrain.benchmarks.why import stored_run
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
-from splitbrain.experiments.tools.debug.diagnosis import causes, spike, words
+from splitbrain.experiments.tools.debug.diagnosis import words
 from splitbrain.experiments.tools.debug.diagnosis.evidence import gather
 from splitbrain.experiments.tools.debug.diagnosis.why import explain, why
 from splitbrain.experiments.views.exporters.entries import operations, outline
@@ -113,16 +113,6 @@ def test_fewer_workers_are_a_change_of_the_configuration(tmp_path):
         tmp_path, system + "workload: {register: {clients: 200, rate: 60/s, mix: {read: 100%}}}\n", chaos
     ) as stored:
         assert why(stored).cause == "configuration-change"
-
-
-def test_a_program_of_an_earlier_release_can_follow_the_chain_of_waits(tmp_path):
-    with run(tmp_path, SHOP, "{at: 3s, delay: {nodes: db, time: 30ms}}") as stored:
-        evidence = gather(stored)
-    timed = [spike.Timed(one.begin_ns, one.took_ns) for one in evidence.operations]
-    inquiry = causes.Inquiry(evidence, spike.find(timed, evidence.from_ns, evidence.to_ns)[0])
-    assert (inquiry.chain()[-1].place.what, inquiry.end_of_slow_links(), inquiry.changes()) == ("network", "db", [])
-    assert inquiry.requests("web") == pytest.approx((60, 60), rel=0.3)
-    assert words.in_place(inquiry, ["db1"]).endswith("only at db1.")
 
 
 def test_a_hot_key_is_no_slow_processor(tmp_path):

@@ -9,6 +9,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.command import splitbrain
+from support.stores.listing import runs
 
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import CallBegan
@@ -20,7 +21,6 @@ from splitbrain.experiments.results.harms.evidence.deliveries import NEVER_DELIV
 from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
 from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
 from splitbrain.experiments.results.impact.runs import with_harms
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.recorded import recording_of
 

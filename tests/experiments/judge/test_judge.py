@@ -15,7 +15,7 @@ from splitbrain.experiments.measure.checkers import Checker, needs
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.judge import judge_group, judge_run, named_checkers
-from splitbrain.experiments.results.overview.broken import what_broke
+from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.store import Summary
 
 WORDS: dict[str, Any] = {"right": True, "wrong": False, "nobody-knows": "unknown"}
@@ -118,7 +118,7 @@ def test_on_a_machine_that_is_too_small_only_what_holds_at_both_ends_is_decided(
     assert [line.holds for line in judge_run(planned, recording()).expect] == [True, False, True, True]
     small = judge_run(planned, recording(), too_small=True)
     assert [line.holds for line in small.expect] == [True, False, "unknown", True]
-    assert what_broke(small).count("the machine was too small") == 1
+    assert sum("the machine was too small" in failure.text for failure in all_broken(small)) == 1
 
 
 def test_an_expectation_on_a_group_names_a_machine_that_was_too_small(plan: Plan) -> None:

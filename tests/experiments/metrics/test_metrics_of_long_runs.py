@@ -10,7 +10,6 @@ from support.histories.long import lengthened
 from splitbrain.actors.history import Invoke, Operation, Return
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.metrics import columns, is_answered, measure, recoveries
-from splitbrain.experiments.measure.metrics.recovery import first_returns
 from splitbrain.experiments.measure.recording import Unsent, long_history
 from splitbrain.experiments.measure.recording.collected import OperationCollector
 from splitbrain.experiments.measure.recording.fault_hits import hits
@@ -73,10 +72,3 @@ def test_the_first_error_of_many_calls_may_come_after_some_were_written():
         calls.take(process, 0, Invoke(process, "web", "read", "k", None, process))
         calls.take(process, 0, Return(process, "info" if error else "ok", None, error))
     assert [one.error for one in calls.told()] == errors
-
-
-@given(st.lists(st.tuples(st.integers(0, 20), st.integers(0, 9))), st.lists(st.integers(0, 25)))
-def test_the_first_return_after_a_moment_is_the_least_of_all(pairs, moments):
-    oks = sorted((invoke, invoke + took) for invoke, took in pairs)
-    expected = {moment: min((end for invoke, end in oks if invoke >= moment), default=None) for moment in moments}
-    assert first_returns(oks, moments) == expected

@@ -5,7 +5,7 @@ import pytest
 from support.plans.small import plans_of
 
 from splitbrain.experiments.measure.metrics.pbs import Quorum, k_staleness, one_way_ns, stale_share, staleness_ends_ns
-from splitbrain.experiments.measure.metrics.staleness import staleness_by_age
+from splitbrain.experiments.measure.metrics.staleness import curves
 from splitbrain.experiments.run.in_memory import InMemoryRun
 
 
@@ -70,4 +70,4 @@ def test_the_prediction_of_a_run_with_exponential_latency_follows_the_formula(tm
     """
     run = InMemoryRun(plans_of(tmp_path, text)[0])
     run.run()
-    assert staleness_by_age(run.recording())["pbs_stale_share[age=0-10ms]"] == pytest.approx(0.4, abs=0.05)
+    assert curves(run.recording())["pbs_stale_share[age=0-10ms]"] == pytest.approx(0.4, abs=0.05)

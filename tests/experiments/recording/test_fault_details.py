@@ -5,15 +5,16 @@ import inspect
 import pytest
 
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.user_fault import built_in_wording
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.compat.fault_words import PLAIN
 from splitbrain.experiments.measure.recording.fault_details import shown_detail
 
 
-@pytest.mark.parametrize("fault", PLAIN)
+@pytest.mark.parametrize("fault", [fault for fault in FAULTS if built_in_wording(fault).rewords])
 def test_each_replaced_phrase_is_one_that_its_fault_records(fault: str) -> None:
     source = inspect.getsource(inspect.getmodule(FAULTS[fault]))
-    assert any(PLAIN[fault][0] in line for line in source.splitlines() if "rewords=" not in line and "return " in line)
+    phrase = built_in_wording(fault).rewords[0]
+    assert any(phrase in line for line in source.splitlines() if "rewords=" not in line and "return " in line)
 
 
 def test_a_table_shows_plain_words_and_ranges() -> None:

@@ -1,7 +1,5 @@
 """What a page shows, held against the same figures made the long way from a recording."""
 
-from itertools import pairwise
-
 import numpy as np
 import pytest
 from hypothesis import given, settings
@@ -10,59 +8,16 @@ from support.command import SMALL, splitbrain, write
 from support.stores.made_runs import made_run
 
 from splitbrain.cluster.models.latency import load_profile, profile_names
-from splitbrain.compat.store import Operations
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics import is_answered, recoveries
-from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Interval
 from splitbrain.experiments.results.store import find_run, load_recording
 from splitbrain.experiments.results.store.source import opened
-from splitbrain.experiments.views.report import bands, coordinates, distribution, lanes, messages, series
+from splitbrain.experiments.views.report import bands, coordinates, lanes, messages, series
 from splitbrain.experiments.views.report.intervals import laid_out
-
-NAMES = ("a", "b")
-
-timed = st.tuples(
-    st.integers(0, 10_000_000), st.none() | st.integers(0, 5_000_000), st.booleans(), st.sampled_from(NAMES)
-)
-
-
-def operations_of(rows) -> Operations:
-    """Columns of operations: intended start, time until the end (None: never), answered, region."""
-    ended = [-1 if took is None else start + took for start, took, _, _ in rows]
-    answered = [took is not None and ok for _, took, ok, _ in rows]
-    return Operations(
-        intended_ns=np.array([row[0] for row in rows], dtype=np.int64),
-        ended_ns=np.array(ended, dtype=np.int64),
-        outcome=np.array([0 if ok else 2 for ok in answered], dtype=np.int64),
-        answered=np.array(answered, dtype=np.bool_),
-        region=np.array([NAMES.index(row[3]) for row in rows], dtype=np.int64),
-        function=np.zeros(len(rows), dtype=np.int64),
-        regions=NAMES,
-        functions=("read",),
-    )
-
-
-@settings(max_examples=60)
-@given(st.lists(timed, max_size=60), st.integers(1, 12))
-def test_each_bin_holds_what_was_intended_in_it(rows, count):
-    operations, bins = operations_of(rows), series.bins_for(10_000_000, count)
-    drawn = series.binned(operations, [], bins)
-    for place in range(bins.bins):
-        here = [row for row in rows if min(row[0] // bins.width_ns, bins.bins - 1) == place]
-        took = sorted_ns(took for _, took, ok, _ in here if took is not None and ok)
-        median, greatest = percentile(took, 500), percentile(took, 1000)
-        assert drawn["p50"][place] == (None if median is None else series.in_ms(median))
-        assert drawn["max"][place] == (None if greatest is None else series.in_ms(greatest))
-        assert drawn["p99"][place] is None  # of fewer than a hundred there is none
-        assert drawn["ok"][place] + drawn["info"][place] == len(here)
-        for number, name in enumerate(NAMES):
-            mine = [row for row in here if row[3] == name]
-            good = sum(took is not None and ok for _, took, ok, _ in mine)
-            assert drawn["available"][number][place] == (round(good / len(mine), 4) if mine else None)
 
 
 @given(st.integers(1, 10**13), st.integers(1, 3_000))
@@ -70,18 +25,6 @@ def test_bins_cover_the_run_and_are_no_more_than_asked_for(end_ns, most):
     bins = series.bins_for(end_ns, most)
     assert bins.bins <= max(most, 1)
     assert bins.bins * bins.width_ns >= end_ns
-
-
-@settings(max_examples=60)
-@given(st.lists(st.integers(0, 10**10), min_size=1, max_size=400))
-def test_a_curve_says_how_many_took_as_long_or_longer(took):
-    [curve] = distribution.curves(operations_of([(0, one, True, "a") for one in took]), 0)
-    assert curve["count"] == len(took)
-    assert curve["points"][-1][1] == float(f"{1 / len(took):.4g}")
-    for ms, share in curve["points"]:
-        longer = sum(series.in_ms(one) >= ms for one in took)
-        assert longer / len(took) >= share * 0.999
-    assert all(one[0] <= other[0] and one[1] > other[1] for one, other in pairwise(curve["points"]))
 
 
 @pytest.fixture(scope="module")

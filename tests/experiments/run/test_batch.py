@@ -13,11 +13,12 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 from support.plans.small import SMALL, plans_of
+from support.stores.listing import runs
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.experiments.define.plan import Plan, encode
-from splitbrain.experiments.results.store import StoreError, create, runs
+from splitbrain.experiments.results.store import StoreError, create
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import batch as batches
 from splitbrain.experiments.run.archive import unpack

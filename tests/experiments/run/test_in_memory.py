@@ -21,7 +21,6 @@ from splitbrain.cluster.sim.crash_points import Write
 from splitbrain.cluster.sim.digest import BULK
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.observer import MessageObserver, Observer
-from splitbrain.compat.message_capture import capture_messages
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run import crash_points, in_memory
 from splitbrain.experiments.run.in_memory import InMemoryRun
@@ -86,17 +85,11 @@ def steps():
     return execution_of(plan_of(DOCUMENT)).failure
 
 
-def messages():
-    capture_messages(plan_of(DOCUMENT))
-
-
 def lines():
     capture_lines(plan_of(DOCUMENT))
 
 
-each_caller = pytest.mark.parametrize(
-    "caller", [trial, hunt, simulate, crash_point, order, debugger, steps, messages, lines]
-)
+each_caller = pytest.mark.parametrize("caller", [trial, hunt, simulate, crash_point, order, debugger, steps, lines])
 
 
 def limit_steps(monkeypatch, steps):
@@ -242,7 +235,7 @@ def test_all_observers_see_the_run_that_the_fast_loop_makes_without_them():
 
 def test_no_other_module_of_experiments_builds_a_simulator_or_a_loop():
     root = Path(in_memory.__file__).parents[1]
-    names = ("Simulator", "loop_of", "run_loop", "SimLoop", "PlainLoop", "FastLoop", "CheckedLoop", "WithInvariants")
+    names = ("Simulator", "loop_of", "SimLoop", "PlainLoop", "FastLoop", "CheckedLoop", "WithInvariants")
     builders = set()
     for path in root.rglob("*.py"):
         text = path.read_text()

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
+from support.stores.listing import runs
 from support.stores.made_harms import grave
 from support.stores.stalled_runs import stalled_run, stalls
 from support.waiting import PATIENCE_S
@@ -14,7 +15,6 @@ from support.waiting import PATIENCE_S
 from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.cluster.ray_fabric import memory
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.store.folder import OpenRun
 from splitbrain.experiments.run import execute as executing
 from splitbrain.experiments.run import overlap

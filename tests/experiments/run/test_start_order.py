@@ -4,11 +4,12 @@ from contextlib import nullcontext
 
 import pytest
 import yaml
+from support.stores.listing import runs
 
 from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
-from splitbrain.experiments.results.store import create, runs
+from splitbrain.experiments.results.store import create
 from splitbrain.experiments.run import batch as batches
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.start_order import start_order

@@ -7,13 +7,22 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.plans.small import SMALL
+from support.stores.listing import runs
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.run import batch as batches
 from splitbrain.experiments.run.batch import Batch
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.run.sweep import Axis, Row, Sweep, axis_of, begin_sweep, plan_sweep, run_sweep, summarised
+from splitbrain.experiments.run.sweep import (
+    Axis,
+    Row,
+    Sweep,
+    axis_of,
+    begin_sweep,
+    finish_sweep,
+    plan_sweep,
+    summarised,
+)
 from splitbrain.experiments.text.bad_request import BadRequest
 
 AXES = [Axis("cluster.nodes", ("3", "5")), Axis("workload.register.keys", ("1", "2"))]
@@ -26,8 +35,9 @@ def grid(tmp_path: Path) -> Sweep:
     return plan_sweep(path, AXES, sets={"repeat": "2"}, fabric="sim")
 
 
-def sweep(grid: Sweep, store: Path, told: Any = lambda *_: None) -> list[Row]:
-    return run_sweep(grid, store, address=None, told=told)
+def sweep(grid: Sweep, store: Path, told: Any = lambda *_: None, *, jobs: int | None = None) -> list[Row]:
+    with begin_sweep(grid, store) as begun:
+        return finish_sweep(begun, store, address=None, on_row=told, jobs=jobs)
 
 
 def test_the_grid_is_the_product_of_its_axes_by_seeds(grid: Sweep) -> None:
@@ -73,7 +83,7 @@ def test_sweeps_at_the_same_time_have_a_group_each(grid: Sweep, tmp_path: Path) 
             assert first.group != second.group
             assert (len(first.runs), len(second.runs)) == (kept, 0)
         with pytest.raises(KeyboardInterrupt):
-            run_sweep(grid, tmp_path, address=None, told=stop, jobs=1)
+            sweep(grid, tmp_path, stop, jobs=1)
 
 
 def test_a_lost_point_loses_no_other_and_is_tried_again_next_time(

@@ -34,7 +34,6 @@ from splitbrain.experiments.results.store.verified import verify_record
 from splitbrain.experiments.tools.capacity.size.measured import groups_of
 from splitbrain.experiments.tools.capacity.tip import probes
 from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts
-from splitbrain.experiments.tools.learn.claims.runs import finished
 from splitbrain.experiments.tools.search.hunt import saved_progress
 from splitbrain.experiments.tools.search.hunt.progress import Progress
 
@@ -253,11 +252,8 @@ def test_a_file_is_read_once_for_its_checksum_until_it_changes(tmp_path: Path, m
 
 
 class TestReuse:
-    def test_claims_and_size_do_not_pass_over_it(self, last: Path) -> None:
-        plan = open_run(last).plan
+    def test_size_does_not_pass_over_it(self, last: Path) -> None:
         replace(last / SUMMARY, '"messages": ', '"messages": 1')
-        with pytest.raises(StoreError, match=r"summary\.json is damaged"):
-            finished([plan], last.parent)
         with pytest.raises(DamagedRun):
             next(groups_of(last.parent, "small", [{}]))
 

@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from support.stores.damage import without_checksums
+from support.stores.listing import runs
 
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import Journal
@@ -27,10 +28,9 @@ from splitbrain.experiments.results.store import (
     load_recording,
     open_run,
     recorded,
-    runs,
     tables,
-    unreadable,
 )
+from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.recorded import JOURNALS, drop_journals
 from splitbrain.experiments.run.runner import run_plan
 
@@ -215,8 +215,9 @@ def test_a_folder_that_cannot_be_read_is_named_and_spoils_no_list(tmp_path, cont
     create(tmp_path, PLAN, group="g1").__exit__(None, None, None)
     (tmp_path / "broken").mkdir()
     (tmp_path / "broken" / "plan.json").write_bytes(content)
-    assert len(runs(tmp_path)) == 1
-    assert ["broken" in reason for reason in unreadable(tmp_path)] == [True]
+    listed = entries(tmp_path)
+    assert len(listed) == 2
+    assert ["broken" in entry.problem for entry in listed if entry.state == "unreadable"] == [True]
 
 
 def test_a_newer_format_is_refused(tmp_path):

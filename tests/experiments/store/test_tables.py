@@ -75,7 +75,7 @@ def test_a_recording_survives_its_way_through_parquet(history, entries):
     recording = msgspec.structs.replace(record(TOPOLOGY, 10, 0, entries), history=history)
     with tempfile.TemporaryDirectory() as name:
         tables.write(Path(name), recording, entries)
-        read_entries, read_history = tables.read(Path(name), EVENTS)
+        read_entries, read_history = list(tables.read_events(Path(name), EVENTS)), tables.read_history(Path(name))
     assert (read_entries, read_history) == (entries, history)
 
 
@@ -99,7 +99,7 @@ def test_invokes_and_returns_are_in_the_history_alone(tmp_path):
         Entry(40, 0, Committed(1, 2)),
     ]
     tables.write(tmp_path, record(TOPOLOGY, 100, 0, entries), entries)
-    assert tables.read(tmp_path, EVENTS)[0] == entries[2:]
+    assert list(tables.read_events(tmp_path, EVENTS)) == entries[2:]
 
 
 def test_the_seconds_are_counted_by_region_and_function_from_the_intended_time(tmp_path):

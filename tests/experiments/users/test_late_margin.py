@@ -2,8 +2,8 @@
 
 import pytest
 from support.command import splitbrain
+from support.stores.listing import runs
 
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.store.users import load_table
 
 CODE = """

@@ -17,11 +17,11 @@ from support.laws.history_sql import History
 from support.laws.period_files import draw_file, draw_two_designs, with_harmless_step
 from support.laws.period_phrases import Cell, of, waits_ns
 from support.laws.period_sql import LOAD, MS, SECOND, Gap, Truth, joined, length_ns, nearest_rank, overlaps
+from support.stores.listing import runs
 
 from splitbrain.cluster.sim.simulation import Phase, Simulator
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.run import counted_run
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.text.folding import COMMAND
 from splitbrain.experiments.views.periods.table import shown_periods
 

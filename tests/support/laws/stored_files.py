@@ -6,12 +6,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 from support.laws.harm_files import NEW_PHASE_S
 from support.laws.history_sql import History
+from support.stores.listing import runs
 
 import splitbrain
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.store import runs
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods

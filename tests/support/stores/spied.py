@@ -10,8 +10,8 @@ import yaml
 from support.plans.small import plans_of
 
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import run_loop
 from splitbrain.cluster.sim.loop import SimLoop
+from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.define.plan.actors import with_plan
 from splitbrain.experiments.measure.metrics import measure_with_reasons
 from splitbrain.experiments.measure.recording.recorder import record
@@ -61,7 +61,7 @@ class Spied:
             run_until(until_ns, watch)
 
         self._patches.setattr(SimLoop, "run_until", lambda _, *arguments: in_steps(*arguments))
-        run_loop(loop, director, lambda _: None)
+        Simulator(loop, director).run()
         journal.flush()
         self.recording = with_plan(record(setup.topology, setup.duration_ns, setup.warm_up_ns, journal.entries), plan)
         metrics, self.reasons = measure_with_reasons(self.recording)
