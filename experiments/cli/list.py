@@ -11,10 +11,7 @@ from splitbrain.experiments.cli.filter_options import filter_in, filter_options,
 from splitbrain.experiments.cli.list_columns import sort_keys_of, sorted_runs, with_labelled_metrics, with_whole_paths
 from splitbrain.experiments.cli.list_groups import groups_of, print_rest
 from splitbrain.experiments.cli.list_topics import BY_TOPIC, by_topic
-from splitbrain.experiments.cli.list_view import NARROWEST as NARROWEST
-from splitbrain.experiments.cli.list_view import STYLES as STYLES
 from splitbrain.experiments.cli.list_view import print_runs
-from splitbrain.experiments.results.store.filters import STATES as STATES
 from splitbrain.experiments.results.store.filters import RunFilter, advice_on_tags, filtered
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.listed_plans import ListedPlans

@@ -108,8 +108,8 @@ def with_whole_paths(runs: Sequence[Entry], plans: ListedPlans, keys: Sequence[S
 
 
 def sort_keys_of(options: Sequence[str] | None) -> list[SortKey]:
-    """The keys of `--sort` with the names of their columns. Callers from earlier releases pass one text."""
-    keys = sort_keys([options] if isinstance(options, str) else options or ())
+    """The keys of `--sort` with the names of their columns."""
+    keys = sort_keys(options or ())
     return [key._replace(name=ALIASES.get(key.name, key.name)) for key in keys]
 
 

@@ -8,8 +8,9 @@ from support.fabrics.fake_node import tell
 from support.fabrics.served import CLIENT, Kinds, answers, ask, open_calls, reply, served
 
 from splitbrain.actors.client import Client
+from splitbrain.actors.flow import Refused
 from splitbrain.actors.request import Command, IncarnationRequest, Request, TimedRequest, WrongIncarnation
-from splitbrain.actors.service import Refused, Service
+from splitbrain.actors.service import Service
 from splitbrain.actors.services.transactions.transactions import Transactions
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo.engines import IgnoresIncarnations, RunsEveryCopy
@@ -153,7 +154,8 @@ def test_the_messages_about_incarnations_can_be_sent_between_hosts(kind: type[Se
 
 SOURCE = '''
 from splitbrain.actors.message import Event
-from splitbrain.actors.service import Refused, Service
+from splitbrain.actors.service import Service
+from splitbrain.actors.flow import Refused
 from splitbrain.actors.services.rows import RowsService
 
 

@@ -7,7 +7,8 @@ import yaml
 from support.command import splitbrain, write
 
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan import encode
+from splitbrain.experiments.define.plan.plan import decode
 from splitbrain.experiments.define.plan.timeline import bars
 from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.run.runner import controller_of

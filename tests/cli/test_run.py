@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from support.command import SMALL, TWO, refused, splitbrain, write
 
-from splitbrain.experiments.define.plan import decode
+from splitbrain.experiments.define.plan.plan import decode
 from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.measure.metrics import METRICS
 

@@ -10,7 +10,8 @@ from splitbrain.experiments.measure.recording.error_replies import Uncaught, err
 from splitbrain.experiments.results.store import find_run, load_recording
 
 CODE = """
-from splitbrain.actors.service import Refused, Service
+from splitbrain.actors.service import Service
+from splitbrain.actors.flow import Refused
 
 class Lock(Service):
     def on_acquire(self, key):

@@ -6,11 +6,12 @@ from support.fabrics.runs import Ended, RunOn
 from support.fabrics.shop import services_setup
 
 from splitbrain.actors.services.distributed.inbox import Inbox, InboxSettings
-from splitbrain.actors.services.log.broker import Broker, BrokerSettings
+from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.consumer import GroupSettings
 from splitbrain.actors.services.log.keeper import Keeper
 from splitbrain.actors.services.log.leaders import KeeperSettings
 from splitbrain.actors.services.log.sender import Sender, SenderSettings
+from splitbrain.actors.services.log.settings import BrokerSettings
 from splitbrain.actors.services.log.worker import Worker, WorkerSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.settling import SettlingClient

@@ -32,9 +32,10 @@ from splitbrain.experiments.measure.checkers.linearizable.windows import Windows
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.recovery import recoveries
 from splitbrain.experiments.measure.metrics.sample import Sample
-from splitbrain.experiments.measure.recording import FaultRecord, HeldEvents, Observed, Recording, Unsent
+from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording, Unsent
 from splitbrain.experiments.measure.recording.error_replies import uncaught
 from splitbrain.experiments.measure.recording.fault_hits import hits
+from splitbrain.experiments.measure.recording.recording import HeldEvents
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import fault_spans, windows_of
 from splitbrain.experiments.tools.debug.diagnosis.spike import Spike

@@ -10,7 +10,6 @@ from typing import Any, ClassVar
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.flow import Busy, Failed, Promise, Refused
 from splitbrain.actors.message import Event, Value
-from splitbrain.actors.request import Command
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
 from splitbrain.actors.services.log.producer import Producer
@@ -63,9 +62,6 @@ class LogClient(Service):
             return await self.carry_out(steps)
         finally:
             finished.end()
-
-    def refuse_copy(self, command: Command) -> None:
-        """Do nothing: the engine answers duplicates. Kept for subclasses that call it."""
 
     async def carry_out(self, steps: Any) -> Value:
         """Run the steps in order, then commit them."""

@@ -5,10 +5,8 @@ into servers and clients.
 """
 
 from splitbrain.chaos.schedule import Steady, Step
-from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.experiments.define.plan.plan import (
-    FORMAT,
     ClaimPlan,
     PartPlan,
     Plan,
@@ -19,16 +17,13 @@ from splitbrain.experiments.define.plan.plan import (
     matrix_label,
     plain_text,
     point_name,
-    title_of,
 )
 
 __all__ = [
-    "FORMAT",
     "ClaimPlan",
     "ClusterSettings",
     "PartPlan",
     "Plan",
-    "RecordLevel",
     "ServicePlan",
     "Steady",
     "Step",
@@ -38,5 +33,4 @@ __all__ = [
     "matrix_label",
     "plain_text",
     "point_name",
-    "title_of",
 ]

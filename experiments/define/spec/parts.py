@@ -25,7 +25,6 @@ from splitbrain.cluster.user_class import NoSuchClass, place_of
 from splitbrain.experiments.define.spec.client_pools import is_sizable, pool_shares
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
-from splitbrain.experiments.define.spec.latency import INSIDE_REGION_RTT_MS, written_profile
 from splitbrain.experiments.define.spec.models import MAX_NODES, ClusterFile, ExperimentFile, FinalFile, ServiceFile
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.systems import CheckedTolerance, own_system
@@ -35,7 +34,6 @@ from splitbrain.experiments.measure.workloads.named import load_workload
 S = TypeVar("S", bound=Settings)
 
 __all__ = [
-    "INSIDE_REGION_RTT_MS",
     "ChosenSystem",
     "NamedWorkload",
     "WrongSettings",
@@ -55,7 +53,6 @@ __all__ = [
     "systems_of",
     "topology_of",
     "workloads_of",
-    "written_profile",
 ]
 
 

@@ -13,12 +13,10 @@ The table is imported at its first use, so that importing one file of this folde
 
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.experiments.measure.checkers.checker import Checker
-
 if TYPE_CHECKING:
     from splitbrain.experiments.measure.checkers.table import CHECKERS
 
-__all__ = ["CHECKERS", "Checker"]
+__all__ = ["CHECKERS"]
 
 
 def __getattr__(name: str) -> Any:

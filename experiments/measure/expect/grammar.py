@@ -6,10 +6,7 @@ from collections.abc import Collection
 from fractions import Fraction
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.measure.expect.arithmetic import (  # noqa: F401 - a release had the constants here
-    MAX_LENGTH,
-    MAX_NESTING,
-    TYPESET,
+from splitbrain.experiments.measure.expect.arithmetic import (
     ArithmeticReader,
     MalformedExpectation,
 )

@@ -25,7 +25,7 @@ TOUCHING = (
     "some operations begin at the time at which another process's ends, and were taken as concurrent with it; "
     "without times the order of the file counts"
 )
-__all__ = ["TIMED_OUT", "TYPES", "Event", "Opened", "Pairing", "Skip"]
+__all__ = ["TYPES", "Event", "Opened", "Pairing", "Skip"]
 
 
 class Event(NamedTuple):

@@ -19,7 +19,6 @@ from math import isfinite
 
 import msgspec
 
-from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.measure.checkers.final_reads import settled
@@ -68,7 +67,6 @@ __all__ = [
     "Recovery",
     "Sample",
     "after_warm_up",
-    "is_answered",
     "measure",
     "measure_with_reasons",
     "metric_definition",

@@ -1,14 +1,13 @@
 """Probabilistically bounded staleness: how often a read of a partial quorum misses the last acknowledged write.
 
 Source: Bailis, Venkataraman, Franklin, Hellerstein, Stoica, "Probabilistically bounded staleness for practical partial
-quorums", VLDB 2012: k-staleness (§3.1), and t-visibility by Monte Carlo over the one-way delays W, A, R and S (§5.1).
+quorums", VLDB 2012: t-visibility by Monte Carlo over the one-way delays W, A, R and S (§5.1).
 
 Here every server is a replica and may coordinate, its own copy costs no trip, and each link has its own delays; the
 paper draws all links from one distribution and has coordinators that are not replicas.
 """
 
 from collections.abc import Mapping, Sequence
-from math import comb
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 from splitbrain.experiments.measure import numpy_later as np
@@ -19,11 +18,6 @@ if TYPE_CHECKING:
 Floats: TypeAlias = "NDArray[np.float64]"
 SAMPLES = 90_000
 FIT_ROUNDS = 100
-
-
-def k_staleness(n: int, *, r: int, w: int, k: int) -> float:
-    """The chance that a read misses the last k writes, once each write has stopped spreading at its quorum (§3.1)."""
-    return (comb(n - w, r) / comb(n, r)) ** k if r + w <= n else 0.0
 
 
 class Quorum(NamedTuple):

@@ -66,8 +66,8 @@ def recoveries(recording: Recording, shared: SharedCounts | None = None) -> list
     return recoveries_of(recording, (shared or SharedCounts(recording)).served(None, None))
 
 
-def recoveries_of(recording: Recording, clients: ServedBatches, answers: object = None) -> list[Recovery]:
-    """Like `recoveries`, but from `clients` instead of the history. `answers` is ignored; a release needed it."""
+def recoveries_of(recording: Recording, clients: ServedBatches) -> list[Recovery]:
+    """Like `recoveries`, but from `clients` instead of the history."""
     stop_ns = recording.asked_until_ns
     starts_ns = sorted({fault.injected_ns for fault in recording.faults if fault.injected_ns < stop_ns})
     steady = steady_state(recording)

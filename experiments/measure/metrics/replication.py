@@ -85,13 +85,8 @@ def clock_bytes(events: Iterable[Observed]) -> float | None:
     return sum(event.clock_bytes for event in held) / len(held) if held else None
 
 
-def shares(recording: Recording) -> list[int] | None:
-    """How many keys each server holds in the end; a server outside the ring is left out."""
-    return [count for counts in shares_by_service(recording) for count in counts] or None
-
-
 def shares_by_service(recording: Recording) -> list[list[int]]:
-    """Like `shares`, for each service that holds keys."""
+    """For each service that holds keys: how many each server holds in the end, unless it is outside the ring."""
     counts = Counter(node for marks in final_state(recording.events).holds.values() for node in marks)
     if not counts:
         return []

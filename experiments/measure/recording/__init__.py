@@ -3,20 +3,10 @@
 keep large histories and frequent events on disk, and `services.py` gives the view of one service.
 """
 
-from splitbrain.experiments.measure.recording.many_events import (
-    MANY,
-    MANY_OF_A_KIND,
-    Events,
-    FrequentEvents,
-    LazyEvents,
-    too_many,
-)
-from splitbrain.experiments.measure.recording.recorder import HeldHistory, History, Recorder, record
+from splitbrain.experiments.measure.recording.many_events import FrequentEvents, LazyEvents, too_many
+from splitbrain.experiments.measure.recording.recorder import Recorder, record
 from splitbrain.experiments.measure.recording.recording import (
-    ELSEWHERE,
-    TRACED,
     FaultRecord,
-    HeldEvents,
     Observed,
     Recording,
     ServiceInfo,
@@ -26,16 +16,8 @@ from splitbrain.experiments.measure.recording.recording import (
 )
 
 __all__ = [
-    "ELSEWHERE",
-    "MANY",
-    "MANY_OF_A_KIND",
-    "TRACED",
-    "Events",
     "FaultRecord",
     "FrequentEvents",
-    "HeldEvents",
-    "HeldHistory",
-    "History",
     "LazyEvents",
     "Observed",
     "Recorder",

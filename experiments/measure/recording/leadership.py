@@ -112,13 +112,6 @@ def _joined(spans: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:
             until_ns = end_ns
 
 
-def reelections_ns(
-    held: Sequence[Belief], faults: Iterable[FaultRecord], stops: Collection[tuple[NodeId, int]] = ()
-) -> list[int]:
-    """For each of the `deposals`: the time from its fault to the next election."""
-    return [deposal.successor.start_ns - deposal.at_ns for deposal in deposals(held, faults, stops)]
-
-
 def deposals(
     held: Sequence[Belief],
     faults: Iterable[FaultRecord],

@@ -14,8 +14,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from splitbrain.experiments.measure.users.requests import Group, Requests
-from splitbrain.experiments.measure.users.requests import Groups as Groups
+from splitbrain.experiments.measure.users.requests import Group, Groups, Requests
 
 APART = 8.5  # the evidence from which groups differ; equal groups reach it in a few runs of 100
 LEAST_UNSERVED = 2  # a single failure sets no group apart

@@ -6,7 +6,6 @@ uses `expanded_steps.py` (how often a step is due), `shortfalls.py` (turns that 
 `waiting_steps.py` (turns that did not come), and `released_steps.py` (runs by earlier releases).
 """
 
-from splitbrain.experiments.results.judge.judge import Judged, judge_group, judge_run, named_checkers
-from splitbrain.experiments.results.store.summary import SCHEDULE
+from splitbrain.experiments.results.judge.judge import Judged, judge_run, named_checkers
 
-__all__ = ["SCHEDULE", "Judged", "judge_group", "judge_run", "named_checkers"]
+__all__ = ["Judged", "judge_run", "named_checkers"]

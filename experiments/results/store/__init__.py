@@ -28,7 +28,7 @@ from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.results.store.folder import OpenRun, StoredRun, create, open_run
+    from splitbrain.experiments.results.store.folder import StoredRun, create, open_run
     from splitbrain.experiments.results.store.naming import find_group, find_run, find_runs
     from splitbrain.experiments.results.store.origin import Origin
     from splitbrain.experiments.results.store.recorded import drop_journals, finalise, load_recording, tabled
@@ -38,7 +38,6 @@ else:
 
 __all__ = [
     "Expected",
-    "OpenRun",
     "Origin",
     "StoreError",
     "StoredRun",
@@ -51,7 +50,5 @@ __all__ = [
     "find_runs",
     "load_recording",
     "open_run",
-    "runs",  # in `splitbrain/compat`, like `unreadable`
     "tabled",
-    "unreadable",
 ]

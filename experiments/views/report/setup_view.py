@@ -30,11 +30,8 @@ FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
 WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
-def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: object = None) -> Markup:
-    """The section on faults: what each one did, which were not injected, and the schedule's limits.
-
-    Programs of the first releases pass `skipped`.
-    """
+def faults_section(rows: list[FaultImpact], stored: StoredRun) -> Markup:
+    """The section on faults: what each one did, which were not injected, and the schedule's limits."""
     parts: list[Child] = []
     if not rows:
         parts.append(h("p", "No fault was injected in this run.", cls="empty"))

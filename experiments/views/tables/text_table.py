@@ -7,7 +7,6 @@ from rich.text import Text
 from splitbrain.experiments.views.tables.layout import GAP as GAP
 from splitbrain.experiments.views.tables.layout import SMALL_GAP as SMALL_GAP
 from splitbrain.experiments.views.tables.layout import Column, Row, column_lines, total_width
-from splitbrain.experiments.views.tables.layout import fitted as fitted
 
 ANY_WIDTH = 10_000
 

@@ -15,7 +15,6 @@ from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.designs.texts import facts, lines_of
-from splitbrain.experiments.views.tables.markdown import MEANING as MEANING
 from splitbrain.experiments.views.tables.markdown import (
     Markdown,
     bold,

@@ -20,9 +20,10 @@ from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.tables.layout import text_lines
 from splitbrain.experiments.views.tables.lines import MOST_NAMES, table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
-from splitbrain.experiments.views.terminal.comparison_details import DIFFERENCES_SHOWN as DIFFERENCES_SHOWN
-from splitbrain.experiments.views.terminal.comparison_details import STYLES as STYLES
-from splitbrain.experiments.views.terminal.comparison_details import print_details, print_metrics
+from splitbrain.experiments.views.terminal.comparison_details import (
+    print_details,
+    print_metrics,
+)
 from splitbrain.experiments.views.terminal.fitting import print_lines
 from splitbrain.experiments.views.terminal.harms_view import whole_width
 

@@ -34,7 +34,7 @@ from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.tables.grid import grid
 from splitbrain.experiments.views.tables.text_table import TextTable
 from splitbrain.experiments.views.terminal.curves import DRAWN, curves, lines
-from splitbrain.experiments.views.terminal.ending import Ending, ending_of
+from splitbrain.experiments.views.terminal.ending import Ending
 from splitbrain.experiments.views.terminal.fitting import Lines, print_lines
 from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import is_default_store, plain_table
@@ -75,7 +75,7 @@ def print_group(
     together: GroupJudgement,
     *,
     total: int,
-    ending: Ending | None = None,
+    ending: Ending,
 ) -> None:
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
     group_view(out, done, expected=together.expected, ending=ending)
@@ -98,12 +98,8 @@ def _interrupted(done: Sequence[Finished]) -> str:
     return f", {count} interrupted" if count else ""
 
 
-def group_view(
-    out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected], ending: Ending | None = None
-) -> None:
+def group_view(out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected], ending: Ending) -> None:
     """Print the harms, a row for each run, the variants side by side and as curves, and what was expected of them."""
-    if ending is None:  # a program of an earlier release has not compared the designs
-        ending = ending_of(done)
     print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
     variants = runs_by_variant(done)
     summaries = {name: [run.summary for run in runs] for name, runs in variants.items()}

@@ -7,7 +7,8 @@ import pytest
 from rich.console import Console
 from support.stores.compared_runs import stored
 
-from splitbrain.experiments.compare import Comparison, Runs, compare_sides, grouped
+from splitbrain.experiments.compare import Comparison, Runs, compare_sides
+from splitbrain.experiments.compare.sides.pairing import grouped
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join

@@ -13,9 +13,10 @@ from typing import Any, NamedTuple
 import pytest
 from support.stores.compared_runs import stored
 
-from splitbrain.experiments.compare import Comparison, Runs, by_point, compare_sides, grouped
+from splitbrain.experiments.compare import Comparison, Runs, by_point, compare_sides
 from splitbrain.experiments.compare.comparison import CHANGES, MetricRow
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
+from splitbrain.experiments.compare.sides.pairing import grouped
 from splitbrain.experiments.compare.words import SMALL, assessment
 from splitbrain.experiments.results.store import StoredRun
 

@@ -7,8 +7,8 @@ import msgspec
 import pytest
 from support.stores.compared_runs import PLAN, stored
 
-from splitbrain.experiments.compare import Runs, by_point, compare_sides, grouped
-from splitbrain.experiments.compare.sides.pairing import match
+from splitbrain.experiments.compare import Runs, by_point, compare_sides
+from splitbrain.experiments.compare.sides.pairing import grouped, match
 from splitbrain.experiments.define.plan import Step, WorkloadPlan
 from splitbrain.experiments.text.bad_request import BadRequest
 

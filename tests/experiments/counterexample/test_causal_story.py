@@ -22,7 +22,8 @@ CODE = """
 from splitbrain.actors.message import Message
 from splitbrain.actors.node import Actor
 from splitbrain.actors.request import Request
-from splitbrain.actors.service import Refused, Service
+from splitbrain.actors.service import Service
+from splitbrain.actors.flow import Refused
 
 
 class Lock(Service):

@@ -37,7 +37,8 @@ services:
 workload: {calls: {clients: 200, rate: 70/s, keys: 1000, mix: {like: 100%}}}
 """
 RETRYING = """
-from splitbrain.actors.service import Failed, Service
+from splitbrain.actors.service import Service
+from splitbrain.actors.flow import Failed
 
 class Web(Service):
     async def on_read(self, key):

@@ -11,10 +11,12 @@ from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.checkers import Checker, needs
+from splitbrain.experiments.measure.checkers import needs
+from splitbrain.experiments.measure.checkers.checker import Checker
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.judge import judge_group, judge_run, named_checkers
+from splitbrain.experiments.results.judge import judge_run, named_checkers
+from splitbrain.experiments.results.judge.judge import judge_group
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.store import Summary
 

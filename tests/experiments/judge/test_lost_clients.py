@@ -12,8 +12,9 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.measure.recording.recording import FinalRecord
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.judge import judge_group, judge_run
+from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.results.judge.claims import judge_claims
+from splitbrain.experiments.results.judge.judge import judge_group
 from splitbrain.experiments.results.judge.lost_clients import lost_clients
 from splitbrain.experiments.results.overview.results import verdict_of
 from splitbrain.experiments.results.store import Summary

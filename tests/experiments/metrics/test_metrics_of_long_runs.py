@@ -7,9 +7,10 @@ from hypothesis import strategies as st
 from msgspec import structs
 from support.histories.long import lengthened
 
+from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import Invoke, Operation, Return
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.measure.metrics import columns, is_answered, measure, recoveries
+from splitbrain.experiments.measure.metrics import columns, measure, recoveries
 from splitbrain.experiments.measure.recording import Unsent, long_history
 from splitbrain.experiments.measure.recording.collected import OperationCollector
 from splitbrain.experiments.measure.recording.fault_hits import hits

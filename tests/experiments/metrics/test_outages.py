@@ -20,8 +20,9 @@ from support.histories.made import (
 )
 from support.histories.one_by_one import CountedList
 
+from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.measure.metrics import is_answered, outages, recoveries
+from splitbrain.experiments.measure.metrics import outages, recoveries
 from splitbrain.experiments.measure.metrics.columns import NEVER, OUTCOMES
 from splitbrain.experiments.measure.metrics.outages import ServedBatches, Span, measured
 from splitbrain.experiments.measure.metrics.phases import phases_in

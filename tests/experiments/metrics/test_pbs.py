@@ -4,18 +4,9 @@ import numpy as np
 import pytest
 from support.plans.small import plans_of
 
-from splitbrain.experiments.measure.metrics.pbs import Quorum, k_staleness, one_way_ns, stale_share, staleness_ends_ns
+from splitbrain.experiments.measure.metrics.pbs import Quorum, one_way_ns, stale_share, staleness_ends_ns
 from splitbrain.experiments.measure.metrics.staleness import curves
 from splitbrain.experiments.run.in_memory import InMemoryRun
-
-
-@pytest.mark.parametrize(
-    ("r", "w", "k", "share"),
-    [(1, 1, 1, 0.667), (1, 1, 2, 0.444), (1, 1, 3, 0.296), (1, 2, 1, 0.333), (2, 2, 1, 0.0)],
-)
-def test_k_staleness_of_three_replicas(r: int, w: int, k: int, share: float) -> None:
-    """The paper's examples, §3.1."""
-    assert k_staleness(3, r=r, w=w, k=k) == pytest.approx(share, abs=1e-3)
 
 
 def links(n: int, delays: np.ndarray) -> dict[tuple[int, int], np.ndarray]:

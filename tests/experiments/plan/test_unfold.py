@@ -11,8 +11,9 @@ from hypothesis import strategies as st
 from support.plans.small import SMALL, plans_of
 
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan import encode
 from splitbrain.experiments.define.plan.actors import topology_of
+from splitbrain.experiments.define.plan.plan import decode
 from splitbrain.experiments.define.plan.unfold import seeds, unfold
 from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG

@@ -15,7 +15,8 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.replicas import Trips
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.experiments.measure.metrics import measure
-from splitbrain.experiments.measure.recording import HeldEvents, LazyEvents, Observed, event_file, many_events, of_kinds
+from splitbrain.experiments.measure.recording import LazyEvents, Observed, event_file, many_events, of_kinds
+from splitbrain.experiments.measure.recording.recording import HeldEvents
 from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.results.store.recorded import Entries
 from splitbrain.experiments.run.execute import execute

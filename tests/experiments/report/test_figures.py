@@ -7,9 +7,10 @@ from hypothesis import strategies as st
 from support.command import SMALL, splitbrain, write
 from support.stores.made_runs import made_run
 
+from splitbrain.actors.errors import is_answered
 from splitbrain.cluster.models.latency import load_profile, profile_names
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.measure.metrics import is_answered, recoveries
+from splitbrain.experiments.measure.metrics import recoveries
 from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.anomalies import contradictions

@@ -5,7 +5,8 @@ import json
 import jsonschema
 import pytest
 
-from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan import encode
+from splitbrain.experiments.define.plan.plan import decode
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import InvalidFile, load_spec

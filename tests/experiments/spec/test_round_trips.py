@@ -11,7 +11,8 @@ from hypothesis import strategies as st
 from support.command import splitbrain
 
 from splitbrain.cluster.models.latency import Profile
-from splitbrain.experiments.define.plan import decode, encode
+from splitbrain.experiments.define.plan import encode
+from splitbrain.experiments.define.plan.plan import decode
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import InvalidFile, Spec, load_spec
 from splitbrain.experiments.define.spec.latency import written_profile

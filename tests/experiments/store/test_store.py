@@ -20,7 +20,6 @@ from splitbrain.experiments.define import plan as plans
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.measure.recording import many_events, recording
 from splitbrain.experiments.results.store import (
-    OpenRun,
     StoreError,
     Summary,
     create,
@@ -30,6 +29,7 @@ from splitbrain.experiments.results.store import (
     recorded,
     tables,
 )
+from splitbrain.experiments.results.store.folder import OpenRun
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.recorded import JOURNALS, drop_journals
 from splitbrain.experiments.run.runner import run_plan

@@ -10,7 +10,8 @@ from support.histories import made
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.metrics import measure
-from splitbrain.experiments.measure.recording import HeldEvents, Observed, Unsent
+from splitbrain.experiments.measure.recording import Observed, Unsent
+from splitbrain.experiments.measure.recording.recording import HeldEvents
 
 US, EU = 3, 4  # the client nodes
 TOPOLOGY = Topology(("us", "us", "eu", "us", "eu"), 3)

@@ -10,9 +10,8 @@ import msgspec
 from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.actors.message import Value
-from splitbrain.experiments.measure.checkers.final_state.replacements import Replacements
+from splitbrain.experiments.measure.checkers.final_state.replacements import Replacements, shown_by
 from splitbrain.experiments.measure.checkers.final_state.replacements import seen_by as seen_by
-from splitbrain.experiments.measure.checkers.final_state.replacements import shown_by as shown_by
 from splitbrain.experiments.measure.checkers.final_state.replacements import value_of as value_of
 from splitbrain.experiments.measure.recording import Observed, of_kinds
 from splitbrain.experiments.measure.recording.long_history import by_key

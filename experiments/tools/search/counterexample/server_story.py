@@ -132,7 +132,7 @@ def _failpoint_of(fault: FaultRecord, recording: Recording) -> str:
 def _operations(recording: Recording, violations: Sequence[Violation]) -> Iterator[StoryLine]:
     """The starts and ends of the operations that the checker names, and the ends of those that explain them."""
     focus = focus_on(violations, recording)
-    trace, words = trace_of(recording, focus, ()), ValueWords(recording.topology, focus.values)
+    trace, words = trace_of(recording, focus), ValueWords(recording.topology, focus.values)
     named = focus.operations | trace.named
     for index in sorted({*named, *trace.related, *sources_of(recording.history, named, focus)}):
         operation, is_named = recording.history[index], index in named

@@ -44,7 +44,7 @@ class Subject:
         self.key: str | None = None
         self.field: tuple[str, int] | None = None  # of messages: ("slot", 5)
         self._is_field_a_key = False  # servers keep their state by it, so other values are other subjects
-        trace = trace_of(execution.recording, focus, ())
+        trace = trace_of(execution.recording, focus)
         commands = [self.work.commands[name] for name in focus.commands if name in self.work.commands]
         self.named = focus.operations | trace.named
         self.operations = {*self.named, *trace.related, *self.work.named_in(commands)}

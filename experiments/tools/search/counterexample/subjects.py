@@ -8,8 +8,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.distributed import Decided, EventTaken, Promised, TakenBack
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
-from splitbrain.actors.message import Message, NodeId
-from splitbrain.actors.request import Reply
+from splitbrain.actors.message import NodeId
 from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.experiments.measure.checkers.final_state.transfers import changes_of
 from splitbrain.experiments.measure.recording import Recording, of_kinds
@@ -17,16 +16,6 @@ from splitbrain.experiments.tools.search.counterexample.focus import Focus
 
 TRANSFERS = 2  # maximum number to trace
 APPLYING = ("do", "commit")  # the calls that move money
-
-
-class CapturedMessage(NamedTuple):
-    """A message that a node handled. Times are ns since the start of the run."""
-
-    left_ns: int
-    sender: NodeId
-    handled_ns: int
-    receiver: NodeId
-    message: Message
 
 
 class Step(NamedTuple):
@@ -52,8 +41,7 @@ class Call(NamedTuple):
     began_ns: int
     request: CallBegan
     end: CallEnded | None = None  # None if the caller crashed first
-    server: NodeId | None = None  # that answered it
-    answered_ns: int | None = None  # when that answer was sent
+    answered_ns: int | None = None  # when its end was recorded
 
     @property
     def outcome(self) -> str:
@@ -66,23 +54,19 @@ class Call(NamedTuple):
         return self.end.value if self.end is not None and self.end.outcome == "ok" else None
 
 
-def trace_of(recording: Recording, named: Focus, heard: Sequence[CapturedMessage]) -> Trace:
+def trace_of(recording: Recording, named: Focus) -> Trace:
     """The trace of the message, or of the transfers behind the balances, that a reason names; else an empty one."""
     if named.message is not None:
-        return _of_message(recording, named.message, _calls(recording, heard))
+        return _of_message(recording, named.message, _calls(recording))
     if any(operation.function == "transfer" and isinstance(operation.value, tuple) for operation in recording.history):
         for index, operation in enumerate(recording.history):
             if named.names(operation, 0, index) and operation.function == "read" and operation.outcome == "ok":
-                return _of_transfers(recording, operation, _calls(recording, heard))
+                return _of_transfers(recording, operation, _calls(recording))
     return Trace()
 
 
-def _calls(recording: Recording, heard: Sequence[CapturedMessage]) -> list[Call]:
+def _calls(recording: Recording) -> list[Call]:
     """All calls between services, in the order of their starts."""
-    replies: dict[tuple[NodeId, int], list[CapturedMessage]] = defaultdict(list)  # by caller and process
-    for reply in heard:
-        if isinstance(reply.message, Reply):
-            replies[reply.receiver, reply.message.process].append(reply)
     calls: list[Call] = []
     pending: dict[int, int] = {}  # process -> its call's index
     for observed in of_kinds(recording.events, CallBegan, CallEnded):
@@ -90,24 +74,19 @@ def _calls(recording: Recording, heard: Sequence[CapturedMessage]) -> list[Call]
             pending[observed.event.process] = len(calls)
             calls.append(Call(observed.node, observed.time_ns, observed.event))
         elif isinstance(observed.event, CallEnded) and (index := pending.pop(observed.event.process, None)) is not None:
-            # The end is recorded only once the caller's writes are on disk, so it may come later than the reply.
-            to_caller = replies[observed.node, observed.event.process]
-            timely = [reply for reply in to_caller if calls[index].began_ns <= reply.handled_ns <= observed.time_ns]
-            server, answered_ns = (timely[-1].sender, timely[-1].left_ns) if timely else (None, observed.time_ns)
-            calls[index] = calls[index]._replace(end=observed.event, server=server, answered_ns=answered_ns)
+            calls[index] = calls[index]._replace(end=observed.event, answered_ns=observed.time_ns)
     return calls
 
 
 def _step(recording: Recording, call: Call, arguments: str, success: str = "succeeds", *, is_named: bool) -> Step:
-    """A call in the form of an operation: "bank1: east.do(...) succeeds (sent at 3.0 ms), answered by east1"."""
+    """A call in the form of an operation: "bank1: east.do(...) succeeds (sent at 3.0 ms)"."""
     name = recording.topology.name
     text = f"{name(call.caller)}: {call.request.service}.{call.request.function}({arguments})"
     if call.end is None or call.outcome == "info":
         why = f"{name(call.caller)} never gets an answer" if call.end is None else call.end.error
         return Step(call.began_ns, f"{text} is sent, outcome unknown: {why}", is_named)
     outcome = success if call.outcome == "ok" else f"fails ({call.end.error})"
-    server = "" if call.server is None else f", answered by {name(call.server)}"
-    text = f"{text} {outcome} (sent at {call.began_ns / 1e6:.1f} ms){server}"
+    text = f"{text} {outcome} (sent at {call.began_ns / 1e6:.1f} ms)"
     return Step(call.answered_ns or call.began_ns, text, is_named)
 
 

@@ -9,9 +9,11 @@ from support.stores.driven import DrivenStore
 
 from splitbrain.actors.node import Stored
 from splitbrain.actors.request import Command, Reply, TimedRequest
-from splitbrain.actors.services.log.broker import Broker, BrokerSettings, Fetch, Fetched
+from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.leading import Lead
 from splitbrain.actors.services.log.partition import NOBODY, Batch, Fork, Partition, Removed
+from splitbrain.actors.services.log.replication import Fetch, Fetched
+from splitbrain.actors.services.log.settings import BrokerSettings
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.log import ReadsPastRemoved, TakesLateAnswers, TellsEarly
 

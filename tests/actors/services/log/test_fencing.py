@@ -6,12 +6,14 @@ import pytest
 from support.fabrics.scenario import simulate
 from support.fabrics.shop import services_setup
 
-from splitbrain.actors.service import Failed, Service, ServiceSettings
-from splitbrain.actors.services.log.broker import Broker, BrokerSettings
+from splitbrain.actors.flow import Failed
+from splitbrain.actors.service import Service, ServiceSettings
+from splitbrain.actors.services.log.broker import Broker
 from splitbrain.actors.services.log.consumer import Consumer
 from splitbrain.actors.services.log.keeper import Keeper
 from splitbrain.actors.services.log.leaders import KeeperSettings
 from splitbrain.actors.services.log.producer import Producer
+from splitbrain.actors.services.log.settings import BrokerSettings
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.keeper import AbortLiftsFence
 from splitbrain.experiments.measure.checkers.messages.log import MESSAGES

@@ -31,7 +31,8 @@ COVERS = (
 MS, SECOND = 10**6, 10**9
 WARM_UP_NS, END_NS = SECOND, 4 * SECOND
 CODE = """
-from splitbrain.actors.service import Refused, Service
+from splitbrain.actors.service import Service
+from splitbrain.actors.flow import Refused
 
 class Front(Service):
     async def on_read(self, key):

@@ -62,9 +62,6 @@ from splitbrain.experiments.tools.search.hunt.adversaries.context import (
     lasting,
     reacting,
 )
-from splitbrain.experiments.tools.search.hunt.adversaries.context import (
-    RESTS_NS as RESTS_NS,
-)
 from splitbrain.experiments.tools.search.hunt.adversaries.forced_quorums import (
     force,
     force_again,
