@@ -17,19 +17,8 @@ def previewed(steps, folder, files=RECORDED["files"]):
     return observed(json.dumps({"files": files, "steps": steps}), folder)
 
 
-def name_in(fact):
-    return fact.partition(" = ")[0]
-
-
-def changed_facts(recorded, today):
-    """The recorded facts that have another value today. A setting that was removed has none."""
-    names = {"digest", *map(name_in, today)}
-    return {fact for fact in set(recorded) - today if name_in(fact) in names}
-
-
 def assert_same_runs(today):
-    changed = {step: changed_facts(RECORDED["facts"][step], facts) for step, facts in today.items()}
-    assert_none_lost(changed, RAISE_REVISION)
+    assert_none_lost({step: set(RECORDED["facts"][step]) - facts for step, facts in today.items()}, RAISE_REVISION)
 
 
 def test_each_file_starts_and_only_a_new_revision_changes_its_runs(tmp_path):
@@ -43,13 +32,7 @@ def test_the_whole_catalogue_is_recorded():
     """`record_files.py` leaves out what the release refuses, so a broken installation would record nothing."""
     catalogue = {name for name in RECORDED["files"] if name.startswith("catalog/") and name.endswith(".yaml")}
     assert {f"preview {name}" for name in catalogue} <= set(PREVIEWS)
-    assert sum("digest" in map(name_in, facts) for facts in RECORDED["facts"].values()) > 100
-
-
-def test_a_removed_or_added_setting_is_no_change():
-    recorded = ["cluster.removed = true", "cluster.changed = 1", "cluster.same = 1", "digest = a"]
-    today = {"cluster.added = true", "cluster.changed = 2", "cluster.same = 1"}
-    assert changed_facts(recorded, today) == {"cluster.changed = 1", "digest = a"}
+    assert sum(fact.startswith("digest = ") for step in PREVIEWS for fact in RECORDED["facts"][step]) > 100
 
 
 @pytest.mark.skipif(REVISION != LAST_REVISION, reason="the recorded digests are those of another revision")
