@@ -12,5 +12,7 @@ systems/  the table of the systems that a file can name under `system:`; their c
 state/    data structures for protocols, which need no node; likewise `versions/`, `clocks/` and `replicated_types/`
 """
 
-if __name__ == "actors":  # a checkout is on the import path, and this would load a second copy
-    raise ImportError("import `splitbrain.actors` instead of `actors`")
+if __name__ == "actors":  # imported from the top of a checkout
+    from splitbrain.top_folders import load_users_package
+
+    load_users_package(__name__)

@@ -6,8 +6,10 @@ succeed on a busy machine too: the tests run it so. Read `commands.py` first, a 
 loads.
 """
 
-if __name__ == "benchmarks":  # a checkout is on the import path, and this would load a second copy
-    raise ImportError("import `splitbrain.benchmarks` instead of `benchmarks`")
+if __name__ == "benchmarks":  # imported from the top of a checkout
+    from splitbrain.top_folders import load_users_package
+
+    load_users_package(__name__)
 
 BENCHES = {
     "blind": "splitbrain.benchmarks.blind_hunt:figures",

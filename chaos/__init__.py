@@ -13,5 +13,7 @@ mixes/      named schedules
 zoo/        mutants: systems with one bug each, which checkers must catch
 """
 
-if __name__ == "chaos":  # a checkout is on the import path, and this would load a second copy
-    raise ImportError("import `splitbrain.chaos` instead of `chaos`")
+if __name__ == "chaos":  # imported from the top of a checkout
+    from splitbrain.top_folders import load_users_package
+
+    load_users_package(__name__)

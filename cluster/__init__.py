@@ -15,5 +15,7 @@ profiles/  the latencies between regions, as YAML files
 processes/  programs and real servers, in real and in virtual time
 """
 
-if __name__ == "cluster":  # a checkout is on the import path, and this would load a second copy
-    raise ImportError("import `splitbrain.cluster` instead of `cluster`")
+if __name__ == "cluster":  # imported from the top of a checkout
+    from splitbrain.top_folders import load_users_package
+
+    load_users_package(__name__)

@@ -14,5 +14,7 @@ text/     formats and decodes text: plurals, tables, suggestions and errors
 Faults are in `chaos/`, the systems under test in `actors/`, and the simulator and the Ray actors in `cluster/`.
 """
 
-if __name__ == "experiments":  # a checkout is on the import path, and this would load a second copy
-    raise ImportError("import `splitbrain.experiments` instead of `experiments`")
+if __name__ == "experiments":  # imported from the top of a checkout
+    from splitbrain.top_folders import load_users_package
+
+    load_users_package(__name__)

@@ -23,10 +23,11 @@ def python(*words, folder):
     return subprocess.run([sys.executable, *words], cwd=folder, env=env, capture_output=True, text=True, check=False)
 
 
-def write_packages(folder):
+def write_packages(folder, has_init):
     for package in PACKAGES:
         (folder / package).mkdir()
-        (folder / package / "__init__.py").touch()
+        if has_init:
+            (folder / package / "__init__.py").touch()
         (folder / package / "limits.py").write_text("LIMIT = 3")
 
 
@@ -36,17 +37,19 @@ def test_a_top_folder_of_the_checkout_names_the_right_import(package, tmp_path):
     assert done.stderr.splitlines()[-1] == f"ImportError: import `splitbrain.{package}` instead of `{package}`"
 
 
-def test_a_program_imports_its_own_packages_with_these_names(tmp_path):
-    write_packages(tmp_path)
+@pytest.mark.parametrize("has_init", [True, False])
+def test_a_program_imports_its_own_packages_with_these_names(has_init, tmp_path):
+    write_packages(tmp_path, has_init)
     imports = "".join(f"import splitbrain.{package}, {package}.limits\n" for package in PACKAGES)
     done = python("-c", imports, folder=tmp_path)
     assert done.returncode == 0, done.stderr
 
 
-def test_a_system_imports_such_a_package_from_beside_its_file(tmp_path):
+@pytest.mark.parametrize("has_init", [True, False])
+def test_a_system_imports_such_a_package_from_beside_its_file(has_init, tmp_path):
     (project := tmp_path / "project").mkdir()
-    write_packages(project)
+    write_packages(project, has_init)
     (project / "mine.py").write_text(MUTANT)
     (project / "mine.yaml").write_text(EXPERIMENT)
-    done = python("-m", "splitbrain", "run", "project/mine.yaml", folder=tmp_path)
+    done = python("-m", "splitbrain", "run", "project/mine.yaml", "--twice", folder=tmp_path)
     assert done.returncode == 0, done.stderr

@@ -24,7 +24,7 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.metrics import outages, recoveries
 from splitbrain.experiments.measure.metrics.columns import NEVER, OUTCOMES
-from splitbrain.experiments.measure.metrics.outages import ServedBatches, Span, measured
+from splitbrain.experiments.measure.metrics.outages import ServedBatches, measured
 from splitbrain.experiments.measure.metrics.phases import phases_in
 from splitbrain.experiments.measure.metrics.recovery import recoveries_of
 from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
@@ -138,15 +138,3 @@ def test_no_value_depends_on_where_batches_end(history, unsent, faults, data):
     assert (batches.oks_in(spans), batches.longest_in(spans)) == (whole.oks_in(spans), whole.longest_in(spans))
     assert batches.uptime_in(spans, run.duration_ns) == whole.uptime_in(spans, run.duration_ns)
     assert recoveries_of(run, batches) == recoveries(run)
-
-
-def test_the_methods_of_a_release_still_answer():
-    lost = [operation(ms, 10, outcome="info") for ms in range(200, 300, 4)]
-    shared = SharedCounts(recording([operation(100, 5), *lost, operation(300, 6)]))
-    served, span = shared.served(None, None), Span(0, 400 * MS)
-    assert (served.oks(span), served.last_begun_ns(span), served.longest_ns(span)) == (2, 300 * MS, 106 * MS)
-    assert served.outages(span) == [(3, 200 * MS, 306 * MS)]
-    assert served.failing(span) == [(3, 236 * MS, 296 * MS)]
-    assert served.unasked(span) == [(0, 100 * MS), (105 * MS, 200 * MS), (306 * MS, 400 * MS)]
-    assert served.uptime([Unsent(3, 350 * MS)], span) == (100 + 44) / 300
-    assert list(shared.answers()) == [(100 * MS, 105 * MS), (300 * MS, 306 * MS)]

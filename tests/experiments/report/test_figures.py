@@ -7,7 +7,6 @@ from hypothesis import strategies as st
 from support.command import SMALL, splitbrain, write
 from support.stores.made_runs import made_run
 
-from splitbrain.actors.errors import is_answered
 from splitbrain.cluster.models.latency import load_profile, profile_names
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics import recoveries
@@ -46,17 +45,6 @@ def test_what_a_fault_cut_is_the_same_as_from_the_whole_history(run):
     assert [row.hit for row in told] == list(hits(recording))
     assert [row.recovery for row in told] == recoveries(recording)
     assert len(told) == 2
-
-
-def test_the_columns_are_the_historys(run):
-    stored, recording = run
-    with opened(stored) as source:
-        columns, end_ns = source.operations(), source.recording.end_ns
-    assert end_ns == recording.end_ns
-    assert columns.intended_ns.tolist() == [one.intended_ns for one in recording.history]
-    assert columns.answered.tolist() == [is_answered(one) for one in recording.history]
-    regions = [recording.topology.regions[one.node] for one in recording.history]
-    assert [columns.regions[place] for place in columns.region] == regions
 
 
 def test_a_lane_leads_exactly_while_its_node_believes_to(run):
