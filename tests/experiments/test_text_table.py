@@ -4,7 +4,8 @@ from io import StringIO
 
 import pytest
 
-from splitbrain.experiments.views.terminal.output import PlainConsole, plain_table
+from splitbrain.experiments.views.terminal.output import plain_table
+from splitbrain.experiments.views.terminal.plain_console import PlainConsole
 
 ROW = ("7132c67d", "us-east-1", "1,764.6", "100.00%", "a reason of several words that may be broken anywhere")
 
