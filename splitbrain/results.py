@@ -52,7 +52,7 @@ class Run(NamedTuple):
     @property
     def ok(self) -> bool:
         """Whether all checks and expectations held; False for a run that was cut off."""
-        return self.stored.summary is not None and self.stored.summary.ok
+        return self.stored.stored_summary is not None and self.stored.stored_summary.ok
 
     @property
     def metrics(self) -> dict[str, float]:
@@ -63,13 +63,13 @@ class Run(NamedTuple):
         """
         from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 
-        summary = with_metrics(self.stored).summary
+        summary = with_metrics(self.stored).stored_summary
         return summary.metrics if summary else {}
 
     @property
     def verdicts(self) -> dict[str, Verdict]:
         """Checker -> its verdict."""
-        return self.stored.summary.verdicts if self.stored.summary else {}
+        return self.stored.stored_summary.verdicts if self.stored.stored_summary else {}
 
     @property
     def harms(self) -> list[Harm]:
@@ -89,11 +89,11 @@ class Run(NamedTuple):
     @property
     def untested(self) -> tuple[str, ...]:
         """What the run gave its checks no chance to find, such as "no compare failed"."""
-        return () if self.stored.summary is None else self.stored.summary.untested
+        return () if self.stored.stored_summary is None else self.stored.stored_summary.untested
 
     def recording(self) -> Recording:
         """Operations, events and faults. Raises StoreError if they can't be read."""
-        from splitbrain.experiments.results.store import open_run
+        from splitbrain.experiments.results.opening import open_run
         from splitbrain.experiments.results.store.folder import trusted
         from splitbrain.experiments.results.store.recorded import recording_of
         from splitbrain.experiments.run.kept_code import running_code_of
@@ -138,7 +138,7 @@ class Run(NamedTuple):
 
 
 def _harms(run: StoredRun, field: str) -> list[Harm]:
-    from splitbrain.experiments.results.completed import measured_in_group
+    from splitbrain.experiments.results.calm_runs import measured_in_group
     from splitbrain.experiments.results.harms.cells.phrases import harm_text
 
     summary = measured_in_group(run).summary

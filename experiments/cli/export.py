@@ -18,8 +18,9 @@ from splitbrain.experiments.cli.filter_options import (
 )
 from splitbrain.experiments.measure.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.measure.recording.final_phase import final_servers
-from splitbrain.experiments.results.store import find_run, find_runs, load_recording
-from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, filtered, select_runs
+from splitbrain.experiments.results.opening import find_run, find_runs, select_runs
+from splitbrain.experiments.results.store import load_recording
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, filtered
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError, write

@@ -11,7 +11,8 @@ from splitbrain.experiments.cli.grafana_content import Content, sampled
 from splitbrain.experiments.cli.prometheus import with_harms_as_shown
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.catalogue import experiment_file
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr

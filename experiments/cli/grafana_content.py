@@ -10,7 +10,6 @@ from splitbrain.experiments.compare.sides.pairing import as_in_file
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording import FaultRecord
-from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.meters.about import point_label
@@ -58,7 +57,7 @@ def _screen(runs: Sequence[StoredRun]) -> str:
     origin = runs[0].origin
     done = [
         Finished(path=run.path, plan=run.plan, summary=run.summary, recording=None)
-        for run in map(with_users, as_in_file(runs))
+        for run in as_in_file(runs)
         if run.summary
     ]
     complete = [run for run in done if run.summary.state == "complete"]
@@ -116,7 +115,7 @@ class Content(NamedTuple):
 
     def _gravest_points(self) -> tuple[str, ...]:
         """Under scenarios, the runs of the table's gravest failure, since a chart of all runs can't be read."""
-        runs = (with_users(run.stored) for run in self.runs if scenario_of(run.stored.plan))
+        runs = (run.stored for run in self.runs if scenario_of(run.stored.plan))
         if not (
             table := survival_of(Run(run.plan, run.summary) for run in runs if run.summary and run.state == "complete")
         ):

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from splitbrain.experiments.cli.list_groups import when
 from splitbrain.experiments.define.plan.plan import last_word, plain_text
 from splitbrain.experiments.measure.over_seeds import bounded
-from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
@@ -233,14 +232,10 @@ def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
 def _no_answers(entry: Entry, plans: ListedPlans) -> NoAnswers | None:
     """None if the run was removed or damaged since it was listed."""
     from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run  # lazy: the index has most
-    from splitbrain.experiments.results.impact.runs import with_harms
+    from splitbrain.experiments.results.opening import open_summary
 
-    folder = plans.store / entry.folder
     with suppress(StoreError):
-        if content := read_description(folder).summary:
-            summary = decoded(folder, SUMMARY, content, Summary)
-            if summary.impact and summary.impact.is_outdated:
-                summary = with_harms(open_run(folder)).summary or summary
+        if summary := open_summary(plans.store / entry.folder):
             outage = longest_outage_of_run(summary.impact or Impact())
             return NoAnswers(outage.length_ms, outage.lasts_to_end) if outage else NoAnswers(0)
     return None

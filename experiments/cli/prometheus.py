@@ -12,10 +12,11 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.completed import group_with_harms, measured_in_group
+from splitbrain.experiments.results.calm_runs import measured_in_group, measured_together
 from splitbrain.experiments.results.meters.about import about
 from splitbrain.experiments.results.meters.group_meters import MAX_GROUPS
-from splitbrain.experiments.results.store import StoredRun, find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.file_endings import warn_of_ending
@@ -101,7 +102,7 @@ class Samples:
 
 def with_harms_as_shown(runs: Sequence[StoredRun]) -> list[StoredRun]:
     """A run or a group with the harms that `show` prints, which decide what was slow."""
-    return [measured_in_group(runs[0])] if len(runs) == 1 else group_with_harms(runs)
+    return [measured_in_group(runs[0])] if len(runs) == 1 else measured_together(runs)
 
 
 def series(

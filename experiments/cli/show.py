@@ -11,10 +11,11 @@ from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.define.plan.actors import event_types
 from splitbrain.experiments.define.selection import Selection, only_name
-from splitbrain.experiments.results.completed import calm_runs_of, measured_in_group, with_users
+from splitbrain.experiments.results.calm_runs import calm_runs_of, measured_in_group, with_harms_of
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.lost import lacks_others
 from splitbrain.experiments.results.store.marks import read_marks
@@ -59,7 +60,7 @@ def show(
     group = find_runs(store, run)
     is_cell = variant is not None or scenario is not None
     if len(group) == 1 and not (lacks_others(group[0], run) or is_cell or markdown):
-        return _run(measured_in_group(group[0]), labels=labels)
+        return _run(_against_calm(group[0]), labels=labels)
     from splitbrain.experiments.cli.show_group import (  # lazy: only for groups
         cell_and_run,
         has_one_cell,
@@ -74,7 +75,7 @@ def show(
     if variant is not None and scenario is None and not has_one_cell(group, variant):
         runs = of_variant(run, group, variant)
         if len(runs) == 1:
-            return _run(measured_in_group(runs[0]), labels=labels)
+            return _run(_against_calm(runs[0]), labels=labels)
         return show_group(run, group, labels=labels, only=runs)
     if is_cell:
         cell, stored = cell_and_run(run, group, variant, scenario)
@@ -88,15 +89,19 @@ def show(
     return show_markdown(run, group) if markdown else show_group(run, group, labels=labels)
 
 
+def _against_calm(run: StoredRun) -> StoredRun:
+    return with_harms_of(run, measured_in_group(run).summary)
+
+
 def _run(stored: StoredRun, *, labels: bool) -> Answer:
     """One run, with all its metrics."""
     marks, stored = read_marks(stored.path), with_metrics(stored)
-    summary = stored.summary
+    summary = stored.stored_summary
     is_unchecked = stored.state in ("running", "cut off")
     if summary is not None and not is_unchecked and not is_json_output():
         if summary.effects is None:
             summary = msgspec.structs.replace(summary, effects=_effects(stored))
-        summary = with_users(msgspec.structs.replace(stored, summary=summary)).summary
+        summary = msgspec.structs.replace(stored, summary=summary).summary
 
     def view(out: Console) -> None:
         for line in (
@@ -118,11 +123,11 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
 
 
 def _effects(stored: StoredRun) -> Effects | None:
-    """Compute the effects of a run's faults from its recording; earlier releases did not store them in the summary."""
+    """Compute the effects of a run's faults from its recording, for a summary that lacks them."""
     if not stored.plan.chaos and FlowFailed not in event_types(stored.plan):
         return None
     from splitbrain.experiments.results.store import load_recording
-    from splitbrain.experiments.run.effects import effects_of  # lazy: only old runs need it
+    from splitbrain.experiments.run.effects import effects_of  # lazy: few runs need it
 
     try:
         return effects_of(stored.plan, load_recording(stored.path))
@@ -134,18 +139,18 @@ def _effects(stored: StoredRun) -> Effects | None:
 
 
 def document(stored: StoredRun) -> dict[str, Any]:
-    """A run as JSON."""
-    fields = _row(stored)
-    if stored.summary is not None and stored.state != "cut off":
-        fields |= run_document(Run(stored.plan, stored.summary))
-        fields |= {name: getattr(stored.summary, name) for name in ("interrupted", "failed", "notes")}
+    """A run as JSON. Like `list` and `sql`, it has the metrics that the run stored."""
+    fields, summary = _row(stored), stored.stored_summary
+    if summary is not None and stored.state != "cut off":
+        fields |= run_document(Run(stored.plan, summary))
+        fields |= {name: getattr(summary, name) for name in ("interrupted", "failed", "notes")}
     fields |= {"plan": msgspec.to_builtins(stored.plan), "origin": msgspec.to_builtins(stored.origin)}
     return fields
 
 
 def _row(stored: StoredRun) -> dict[str, Any]:
     """A run's identity, state, tags, note and metrics."""
-    marks = read_marks(stored.path)
+    marks, summary = read_marks(stored.path), stored.stored_summary
     return {
         "run": stored.origin.run,
         "dir": str(stored.path),
@@ -156,8 +161,8 @@ def _row(stored: StoredRun) -> dict[str, Any]:
         "variant": stored.plan.variant,
         "fabric": stored.plan.fabric,
         "seed": stored.plan.seed,
-        "ok": stored.summary.ok if stored.summary and stored.state != "cut off" else None,
+        "ok": summary.ok if summary and stored.state != "cut off" else None,
         "tags": marks.tags,
         "note": marks.note,
-        "metrics": stored.summary.metrics if stored.summary else {},
+        "metrics": summary.metrics if summary else {},
     }

@@ -3,12 +3,11 @@
 from collections.abc import Mapping, Sequence
 from typing import TypeVar
 
-from msgspec.structs import replace
 from rich.console import Console
 
 from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.define.scenario import OWN, UNTITLED
-from splitbrain.experiments.results.completed import group_with_harms, with_users
+from splitbrain.experiments.results.calm_runs import measured_together, with_harms_of
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 from splitbrain.experiments.results.store import StoredRun
@@ -39,13 +38,14 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         labels: add a table of all metrics.
         only: those of the runs to show; by default all.
     """
-    lost, runs = lost_runs(runs), group_with_harms(list(map(with_metrics, _without_repeated(only or runs))))
-    done = _finished(runs)
+    lost, opened = lost_runs(runs), list(map(with_metrics, _without_repeated(only or runs)))
+    runs = measured_together(opened)
+    done = _as_stored(opened, runs)
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
     is_complete = not lost and all(run.state == "complete" for run in runs)
     judgement = judged_together(done, whole=is_complete)
-    shown = [] if is_json_output() else _finished(list(map(with_users, runs)))
+    shown = [] if is_json_output() else _finished(runs)
     ending = ending_of(shown)
 
     def view(out: Console) -> None:
@@ -65,9 +65,9 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
 
 def show_markdown(name: str, runs: Sequence[StoredRun]) -> Answer:
     """Show a group's table of scenarios in Markdown."""
-    runs = group_with_harms(runs)
+    done = _finished(measured_together(runs))
     lost = paragraphs(f"Lost: {one}" for one in lost_runs(runs))
-    lines = [*group_lines(_table(name, runs, "--markdown")), *ending_of(_finished(runs)).markdown(), *lost]
+    lines = [*group_lines(_table(name, runs, "--markdown")), *ending_of(done).markdown(), *lost]
     return show_group(name, runs)._replace(view=lambda out: print(*lines, sep="\n", file=out.file))
 
 
@@ -105,13 +105,15 @@ def cell_and_run(
         if worst := row.cells[column].gravest:
             places[row.name] = row.name, worst
             places |= {f"{row.name}@{one.name}": (row.name, one) for one in row.cells[column].places if one.name}
-    titled = [(row.name, row.title) for row in table.rows] + [*RETITLED, (OWN, UNTITLED)]  # released titles still work
+    titled = [(row.name, row.title) for row in table.rows] + [
+        *RETITLED,
+        (OWN, UNTITLED),
+    ]  # titles that stored plans have
     selector = next((row for row, title in titled if scenario == title and scenario not in places), scenario)
     row_name, place = _chosen("--scenario", selector, places)
     _, summary = place.shown
     run = next(run for run in runs if run.origin.run == summary.run)
-    assert run.summary is not None  # or the table would not have it
-    return table.only(column, row_name), replace(run, summary=replace(run.summary, impact=summary.impact))
+    return table.only(column, row_name), with_harms_of(run, summary)
 
 
 def gravest_cell_in(name: str, runs: Sequence[StoredRun], variant: str | None) -> tuple[str, str]:
@@ -132,7 +134,7 @@ def _chosen(option: str, name: str | None, choices: Mapping[str, _Choice]) -> _C
 
 
 def _survival(runs: Sequence[StoredRun]) -> Survival | None:
-    done = _finished(list(map(with_users, group_with_harms(_without_repeated(runs)))))
+    done = _finished(measured_together(_without_repeated(runs)))
     return shown_survival(runs_with_summaries(done))
 
 
@@ -146,6 +148,16 @@ def _without_repeated(runs: Sequence[StoredRun]) -> list[StoredRun]:
     """A group of scenarios that was resumed also holds the partial runs that it has repeated since."""
     complete = [run.plan for run in runs if run.state == "complete" and run.plan.scenario]
     return [run for run in runs if run.state == "complete" or run.plan not in complete]
+
+
+def _as_stored(opened: Sequence[StoredRun], measured: Sequence[StoredRun]) -> list[Finished]:
+    """The runs for JSON: with their measured harms and, as in `list` and `sql`, the metrics that they stored."""
+    runs = [with_harms_of(run, other.summary) for run, other in zip(opened, measured, strict=True)]
+    return [
+        Finished(path=run.path, plan=run.plan, summary=run.stored_summary, recording=None)
+        for run in sorted(runs, key=lambda run: run.plan.place)
+        if run.stored_summary is not None
+    ]
 
 
 def _finished(runs: Sequence[StoredRun]) -> list[Finished]:

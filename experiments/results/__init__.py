@@ -11,5 +11,6 @@ judge/      applies the checkers, metrics and expectations to a recording
 store/      run folders on disk: their files, tables, index and cache
 alike.py    sorts users or rows that are alike into sets
 
-Above them, completed.py brings the stored runs of any release into today's form.
+opening.py opens stored runs, which upgrade/ brings into today's format as they are read. calm_runs.py measures the
+harms of opened runs against their runs without faults.
 """

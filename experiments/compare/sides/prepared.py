@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Runs, ready
 from splitbrain.experiments.define.plan.scenarios import scenario_of
-from splitbrain.experiments.results.completed import measured_together, with_users
+from splitbrain.experiments.results.calm_runs import measured_together
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.other_releases import measured_anew, release_of, this_release
 
@@ -42,5 +42,4 @@ def _measured_by_one_release(sides: Sequence[ComparableSide]) -> tuple[list[Comp
 
 def _measured_runs(side_runs: Sequence[StoredRun], references: Sequence[StoredRun]) -> list[StoredRun]:
     """One side's runs, each with its harms measured against a calm run among them or among the `references`."""
-    runs = [with_users(run) if run.path.exists() else run for run in side_runs]
-    return measured_together([*runs, *references])[: len(runs)]
+    return measured_together([*side_runs, *references])[: len(side_runs)]

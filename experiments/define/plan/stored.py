@@ -24,8 +24,8 @@ class ServiceFacts(msgspec.Struct, frozen=True, kw_only=True):
     has_invariants: bool
     unchecked: str
     calls: tuple[str, ...]
-    retried_calls: tuple[str, ...] = RETRIED_CALLS  # earlier releases assumed these of all systems
-    longest_timeout_ns: int | None = None  # None with earlier defaults, which guess it
+    retried_calls: tuple[str, ...] = RETRIED_CALLS
+    longest_timeout_ns: int | None = None  # None: the class declared none
 
 
 class UserClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
@@ -34,8 +34,8 @@ class UserClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     declarations: tuple[str, ...]  # lines: see `declarations.py`
     names: dict[str, str]  # path/to/file.py:ClassName -> its name in the declarations
     services: dict[str, ServiceFacts]  # the services whose class is user-defined
-    faults: dict[str, FaultTraits] = {}  # by path; earlier releases stored none
-    is_exact: bool = True  # False if derived for an old run, and some parts could not be read statically
+    faults: dict[str, FaultTraits] = {}  # by path; a fault that is missing has unknown traits
+    is_exact: bool = True  # False if derived from the source, and some parts could not be read statically
 
     @cached_property
     def _module(self) -> Any:

@@ -5,7 +5,6 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from splitbrain.actors.lazy_table import LazyTable
 from splitbrain.actors.message import Event
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.journal import Written
@@ -102,10 +101,3 @@ def split_check_name(name: str) -> tuple[str, str | None]:
     """Split `CHECKER of SERVICE` into the checker's name and the service, which is None for the whole run."""
     checker, _, service = name.partition(" of ")
     return checker, service or None
-
-
-class Checkers(LazyTable[Checker]):
-    """The table of checkers. It also accepts plain functions of a run, as programs for the first release expect."""
-
-    def __setitem__(self, name: str, row: Checker | Callable[[Recording], Verdict]) -> None:
-        super().__setitem__(name, row if isinstance(row, Checker) else Checker(name, row, row))

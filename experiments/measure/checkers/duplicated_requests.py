@@ -1,7 +1,6 @@
-"""Refusals that are not definite in runs stored by releases up to 0.9.5.
+"""Refusals that are not definite in a recording with `copies_may_differ`.
 
-Their services could refuse one copy of a duplicated request and carry out the other. All other runs are left as they
-are.
+Its services could refuse one copy of a duplicated request and carry out the other. Other recordings stay as they are.
 """
 
 from collections.abc import Callable

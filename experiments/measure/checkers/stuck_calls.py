@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from splitbrain.actors.errors import is_progress
-from splitbrain.experiments.measure.checkers.old_verdicts import suspected_in
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.verdict_text import suspected_in
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.pending_work import (
     OPEN,

@@ -1,8 +1,9 @@
 """The table of checkers: all that a file can name under `check:`."""
 
-from splitbrain.experiments.measure.checkers.checker import Checkers
+from splitbrain.actors.lazy_table import LazyTable
+from splitbrain.experiments.measure.checkers.checker import Checker
 
-CHECKERS = Checkers(
+CHECKERS: LazyTable[Checker] = LazyTable(
     "splitbrain.experiments.measure.checkers",
     {
         "bank": "history.bank:BANK",

@@ -84,7 +84,7 @@ METRICS: dict[str, Metric] = {
 }
 
 RESERVED = METRICS.keys() - {metric.name for metric in DOWNTIMES}
-"""The names that no own metric may have. Releases allowed the others, so there the user's metric takes the name."""
+"""The names that no own metric may have. An own metric may take any of the others."""
 
 SERVICE = "service"
 """The label that names the service, in a run with several."""

@@ -59,7 +59,7 @@ class Progress(NamedTuple):
     """The positions that the consumer groups of a run reached."""
 
     readers: dict[tuple[str, str, int], Reader]  # by log, group and partition
-    without_offsets: list[Observed]  # `Lagged` and `Missed` events of old runs, which have no offset
+    without_offsets: list[Observed]  # `Lagged` and `Missed` events that have no offset
     partitions: dict[tuple[str, int], Partition]  # by log and number
 
 

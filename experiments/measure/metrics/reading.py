@@ -26,7 +26,7 @@ def is_lower_bound(name: str, metrics: Mapping[str, float | None]) -> bool:
 
 
 def is_open_downtime(name: str, metrics: Mapping[str, float | None]) -> bool:
-    """Whether expectations treat a value as a lower bound. They take a recovery time as it is, as releases did."""
+    """Whether expectations treat a value as a lower bound. They take a recovery time as it is."""
     return MetricName.parse(name).metric == "downtime_ms" and is_lower_bound(name, metrics)
 
 

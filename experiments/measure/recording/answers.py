@@ -18,7 +18,7 @@ SLOWER = 2
 """A reply after that heal counts if it took at most this many times as long as the slowest recent one."""
 RECENT_NS = 1_000_000_000  # operations since the last injection are recent, and at least those of this last stretch
 REPLIED = f"answered AND NOT coalesce(error IN ({', '.join(map(quoted, sorted(PASSED_ON)))}), false)"
-"""`is_answered` in SQL. Releases up to 0.10 stored refusals that pass on a time-out as answered."""
+"""`is_answered` in SQL. A stored history may mark a refusal that passes on a time-out as answered."""
 
 
 class FinalHeal(NamedTuple):

@@ -42,7 +42,7 @@ class FaultTraits(msgspec.Struct, frozen=True, kw_only=True):
 
 
 _known = partial(FaultTraits, stops=False)
-_RELEASED = {
+_BUILT_IN = {
     ("add_node",): _known(stays=True, is_command=True, only_adds_servers=True, cuts=False),
     ("bandwidth", "bursty_loss", "corrupt"): _known(is_on_links=True),
     ("bit_rot", "failed_fsync", "misdirected_read", "region_outage", "torn_write"): _known(stops=True, takes_down=True),
@@ -72,6 +72,6 @@ _RELEASED = {
     ("wipe",): _known(stops=True, takes_down=True, is_plain_outage=True, loses_saved_data=True),
 }
 
-RELEASED_TRAITS = {fault: traits for faults, traits in _RELEASED.items() for fault in faults}
-"""The traits for records made without a plan, as programs for older releases make them. New faults need no row."""
+TRAITS_BY_NAME = {fault: traits for faults, traits in _BUILT_IN.items() for fault in faults}
+"""The traits for a record that has got none from a plan. New faults need no row."""
 UNKNOWN = FaultTraits()

@@ -33,7 +33,7 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.cluster.models.link_rule import LinkTrouble
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.measure.recording.fault_traits import RELEASED_TRAITS, UNKNOWN, FaultTraits
+from splitbrain.experiments.measure.recording.fault_traits import TRAITS_BY_NAME, UNKNOWN, FaultTraits
 from splitbrain.experiments.measure.recording.sides import Sides
 
 if TYPE_CHECKING:
@@ -53,21 +53,21 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     step: str = ""  # the step's name in the schedule, if it has one
     messages: int = 0  # messages that it dropped, delayed, duplicated or corrupted
     declared: FaultTraits | None = None  # as its class declares them; None if the record was made without a plan
-    links: tuple[Links, ...] | None = None  # all that it laid rules on; None in the runs of earlier releases
-    split: Sides | None = None  # what `links` separate; read `sides`, which covers those runs too
-    key: str = ""  # the step's key in the plan; "" in the runs of earlier releases
+    links: tuple[Links, ...] | None = None  # all that it laid rules on; None if that is not known
+    split: Sides | None = None  # what `links` separate
+    key: str = ""  # the step's key in the plan; "" if it was not recorded
     is_on_disk_calls: bool = False  # whether it acts on writes or syncs, and the run has recorded if it affected any
     troubles: tuple[LinkTrouble, ...] = ()  # as in `FaultHealed`
-    injection_took_ns: int = 0  # until `injected_ns`; 0 in the simulator, and in the runs of earlier releases
+    injection_took_ns: int = 0  # until `injected_ns`; 0 in the simulator, or if it was not recorded
     heal_took_ns: int = 0  # until `healed_ns`, likewise
-    actions: tuple[Action, ...] | None = None  # what its injection did; None in the runs of earlier releases
+    actions: tuple[Action, ...] | None = None  # what its injection did; None if that was not recorded
     disk_actions: tuple[TimedAction, ...] = ()  # as in `FaultHealed`
     wording: Wording | None = None  # of a user's fault; views call `wording_of`, which covers all faults
 
     @property
     def traits(self) -> FaultTraits:
         """What its kind of fault can do."""
-        return self.declared or RELEASED_TRAITS.get(self.fault, UNKNOWN)
+        return self.declared or TRAITS_BY_NAME.get(self.fault, UNKNOWN)
 
     @property
     def began_ns(self) -> int:
@@ -82,11 +82,7 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def sides(self) -> Sides | None:
         """The sides of a partition; None for a ring, and for any other fault."""
-        if self.links is not None:
-            return self.split
-        from splitbrain.experiments.measure.recording import old_facts  # lazy: only for runs of releases
-
-        return old_facts.sides(self)
+        return self.split
 
 
 class Observed(msgspec.Struct, frozen=True, gc=False):

@@ -14,7 +14,7 @@ JSON_COLUMNS = ("value", "result")
 OPERATION = Operation.__struct_fields__
 """The columns that an operation is made of."""
 OPERATION_SQL = f"COLUMNS('^({'|'.join(OPERATION)})$')"
-"""Selects those of them that a file has: the runs of releases up to 0.9.5 lack the last, `server`."""
+"""Selects those of them that a file has: a stored history may lack the last, `server`."""
 
 
 def to_json(value: Any) -> str:

@@ -1,8 +1,8 @@
 """The table of what users saw: a cell for each group of users in each window of time. Start with table.py.
 
 Harms, downtime, comparisons and charts of latency are computed from this table and its requests. It is built by
-`experiments/measure/metrics/downtime.py` from a recording, by `experiments/results/store/users.py` from a stored run
-of any release, and by `experiments/compare/users/stored_tables.py` from a run's evidence, which is faster.
+`experiments/measure/metrics/downtime.py` from a recording, by `experiments/results/store/users.py` from a stored run,
+and by `experiments/compare/users/stored_tables.py` from a run's evidence, which is faster.
 
 requests.py  the requests of each group, and which of them were served
 windows.py   divides the measured time at the faults

@@ -10,7 +10,8 @@ from pathlib import Path
 
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.summary import Anomaly, AnomalyStep
 
 WIDTH = 80
@@ -26,7 +27,7 @@ def anomaly_lines(run: StoredRun | Path, check: str) -> list[str]:
         return []
     if check in stored.summary.anomalies:
         return lines_of(stored.summary.anomalies[check])
-    from splitbrain.experiments.results.anomalies import anomaly_steps  # lazy: only older runs stored none
+    from splitbrain.experiments.results.anomalies import anomaly_steps  # lazy: most summaries have it
 
     try:
         return lines_of(anomaly_steps.anomaly_in_record(check, verdict, stored))

@@ -39,8 +39,8 @@ LONGEST_TITLE = 2 * WIDTH
 OF_READS = ("linearizable", "staleness")  # checks whose violations name a read, but not what is wrong with it
 PLAIN_MODELS = ("kv", "register", "cas-register", "linearizable-set")  # those that `wrong_read` understands
 OF_CLIENTS = ("causal", "pram", "sequential")  # checks for which it matters which client ran an operation
-OLD_PROPERTIES = {"linearizable": "linearizability", "election-safety": "election safety", "writes-kept": "lost-write"}
-"""The property of a check's violations, for the releases that stored none. Otherwise it is the check's name."""
+PROPERTIES = {"linearizable": "linearizability", "election-safety": "election safety", "writes-kept": "lost-write"}
+"""The property of a check's violations, if its verdict lists none. For any other check it is the check's name."""
 
 
 def anomaly_of(check: str, verdict: Verdict, run: Recording) -> Anomaly:
@@ -107,7 +107,7 @@ def anomaly_in_record(check: str, verdict: Verdict, stored: StoredRun) -> Anomal
         cases = violations_of(source, check, verdict)[:1]
         if cases and not verdict.violations:
             checker = split_check_name(check)[0]
-            cases = [replace(cases[0], property=OLD_PROPERTIES.get(checker, checker))]
+            cases = [replace(cases[0], property=PROPERTIES.get(checker, checker))]
         run = source.recording
         if not run.history and cases and cases[0].operations:
             run = replace(run, history=[operation for _, operation in source.placed("true")])

@@ -7,8 +7,8 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.checkers.checker import split_check_name
 from splitbrain.experiments.measure.checkers.final_state.write_anomalies import seen_by, value_of
-from splitbrain.experiments.measure.checkers.old_verdicts import services_in, violations_in
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.verdict_text import services_in, violations_in
 from splitbrain.experiments.measure.checkers.violation import Violation, located
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.measure.recording.long_history import LongHistory
@@ -83,7 +83,7 @@ def contradictions(source: Source) -> tuple[list[Contradiction], int]:
 
 
 def violations_of(source: Source, check: str, verdict: Verdict) -> list[Violation]:
-    """A verdict's violations. Those of a release that stored none are recovered from its evidence."""
+    """A verdict's violations. If it lists none, they are recovered from its evidence."""
     judged = _as_judged(source, check, _services(source, check, verdict))
     return list(verdict.violations) or violations_in(verdict, judged.placed, resolved=EACH)
 

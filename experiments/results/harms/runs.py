@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
 from splitbrain.experiments.define.scenario import is_under_chaos
-from splitbrain.experiments.results.store import StoreError, Summary, open_run
+from splitbrain.experiments.results.store import StoreError, Summary
+from splitbrain.experiments.results.store.folder import read_run
 from splitbrain.experiments.results.store.harms import Impact
 
 if TYPE_CHECKING:  # it imports numpy, which showing a summary does not need
@@ -73,7 +74,7 @@ def _is_calm(plan: Plan) -> bool:
 
 
 def stored_evidence(folder: Path) -> Evidence | None:
-    """The evidence of a stored run of any release; None if its folder can't be read."""
+    """The evidence of a stored run; None if its folder can't be read."""
     from splitbrain.experiments.results.harms.evidence.file import read_evidence, unpacked
 
     if evidence := read_evidence(folder):
@@ -104,7 +105,7 @@ def _packed_recording(folder: Path) -> bytes | None:
     from splitbrain.experiments.results.store.recorded import recording_of
 
     with suppress(StoreError):
-        run = open_run(folder)
+        run = read_run(folder)
         metrics, verdicts = (run.summary.metrics, run.summary.verdicts) if run.summary else ({}, {})
         return packed(evidence_of(run.plan, recording_of(run), metrics, verdicts.values()))
     return None

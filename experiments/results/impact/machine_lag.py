@@ -48,7 +48,7 @@ def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
     """Completes an impact whose `machine_late` has the times of the parts that are due to lag."""
     times = sorted((*impact.machine_late, *_late_seconds(evidence)), key=lambda time: time.span_ms)
     facts = evidence.facts
-    factors = facts.lag_factors or lag_factors(evidence, WITH_FACTORS, {})  # release 49eeb5e kept none in the facts
+    factors = facts.lag_factors or lag_factors(evidence, WITH_FACTORS, {})  # the facts may lack them
     return replace(
         impact,
         machine_late=tuple(times),

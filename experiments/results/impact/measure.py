@@ -53,7 +53,7 @@ def harm_of(run: CountedRun, joined: Joined, usual: Evidence, *, within: Span) -
         length_ms=length_ns(spans) / 1e6,
         spans_ms=tuple(span.in_ms for span in spans),
         cause=None,
-        cause_share=float(1),  # msgspec leaves out only the default's own object, and released JSON has this key
+        cause_share=float(1),  # msgspec leaves out only the default's own object, and the JSON must have this key
         fault=facts.fault_before(first.felt_ns) if row else "",
         row=row,
         count=count,

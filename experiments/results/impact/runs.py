@@ -5,17 +5,15 @@ measure them again against a *calm* run, which is one of the same design and see
 
   impact_of_new_run  for a run that has just ended. It also stores the *evidence*: what periods need of a recording.
   impact_in          the same for a run that has no verdicts yet. It stores nothing.
-  with_harms         for a stored run, whose harms may be missing or follow the rules of an earlier release.
   against_calm       for several runs, of which some may be calm.
 
-The last two measure from the stored evidence, and `remembered` keeps their results for the next command. Most imports
+The last measures from the stored evidence, and `remembered` keeps its results for the next command. Most imports
 are inside the functions, since showing a summary must not import numpy.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -25,7 +23,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
 from splitbrain.experiments.results.impact.checks_and_doubles import with_checks, with_doubles
-from splitbrain.experiments.results.store import StoredRun, StoreError, Summary
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact
 
 if TYPE_CHECKING:  # they import numpy
@@ -63,36 +61,6 @@ def impact_in(plan: Plan, recording: Recording, metrics: Mapping[str, float]) ->
 def with_checks_and_doubles(summary: Summary, calm: Summary | None = None) -> Summary:
     """A summary with the harms that follow from its verdicts and its metrics."""
     return with_doubles(with_checks(summary, calm), calm)
-
-
-def with_harms(run: StoredRun) -> StoredRun:
-    """A run of an earlier release with its harms by today's rules. It is unchanged if it can't be read."""
-    if run.summary is None:
-        return run
-    if run.summary.impact and not run.summary.impact.is_outdated:
-        return replace(run, summary=with_doubles(run.summary))  # they need no history, so they have no version
-    from splitbrain.experiments.results.store.derived import remembered  # lazy: only old runs need it
-
-    def measure() -> Impact | None:
-        from splitbrain.experiments.results.impact.run_impact import impact_of
-
-        evidence = stored_evidence(run.path)
-        return _with_stored_reads(impact_of(run.plan, evidence), run) if evidence else None
-
-    if (impact := remembered([run.path], "harms", Impact | None, measure)) is None:
-        return run
-    return replace(run, summary=with_checks_and_doubles(replace(run.summary, impact=impact)))
-
-
-def _with_stored_reads(impact: Impact, run: StoredRun) -> Impact:
-    """The evidence does not show how the final reads differ, so this reads the record, unless that is gone."""
-    from splitbrain.experiments.results.harms.losses.lacking import with_differing_reads
-    from splitbrain.experiments.results.store.recorded import recording_of
-
-    if run.summary and run.plan.final is not None:
-        with suppress(StoreError):
-            return with_differing_reads(impact, run.plan, recording_of(run), run.summary.metrics)
-    return impact
 
 
 def against_calm(runs: Iterable[Run]) -> list[Run]:

@@ -54,9 +54,9 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     run = before_final_wait(recording)
     names_steps = all(fault.key for fault in run.faults) and all(skip.cause for skip in run.skipped)
     if not names_steps:
-        from splitbrain.experiments.results.judge.released_steps import released_records  # lazy: for old runs
+        from splitbrain.experiments.results.judge.unkeyed_steps import unkeyed_records  # lazy: few runs need it
 
-        return released_records(plan, run)
+        return unkeyed_records(plan, run)
     steps = {expanded.key: expanded for expanded in expanded_steps(plan) if expanded.step.fault}
     begun = {fault.key for fault in run.faults}
     settings = {key: _settings(expanded.step) for key, expanded in steps.items() if key in begun}

@@ -232,7 +232,7 @@ def _grouped(history: Sequence[Operation]) -> Iterator[_Answers]:
     """The operations by workload, function, error and server."""
     if isinstance(history, LongHistory):
         last = f"coalesce(max(ended_ns) FILTER (outcome <> 'info'), {NEVER})"
-        columns = "workload, function, COLUMNS('^(error|server)$')"  # the runs of earlier releases lack `server`
+        columns = "workload, function, COLUMNS('^(error|server)$')"  # a history may lack `server`
         rows = history.ask(f"SELECT {last}, {columns} FROM history GROUP BY ALL")
         return (_Answers(name, f, error, by[0] if by else None, at_ns) for at_ns, name, f, error, *by in rows)
     last_ns: dict[tuple[str, str, str | None, NodeId | None], int] = {}

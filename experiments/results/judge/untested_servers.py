@@ -17,7 +17,7 @@ BLOCKS_UNSEEN = "no check noticed the blocks that {} lost by continuing after a 
 def disk_gaps(run: Recording) -> dict[str, dict[str, bool]]:
     """The mistakes with syncs that the disks had no chance to show."""
     gaps = {NAMES_KEPT: {"": True}} if _forgiven_names(run) else {}
-    # A server that exited has hidden nothing. Earlier releases say only by the last event that no sync failed.
+    # A server that exited has hidden nothing. A recording may say only by the last event that no sync failed.
     settled = of_kinds(run.events, PowerLost, DiskFailed, FsyncFaultMissed)
     settled_ns = {observed.node: observed.time_ns for observed in settled}
     unaffected = unaffected_nodes(run)

@@ -57,7 +57,7 @@ def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = 
     if effects and effects.errors is not None:
         errors = effects.errors
         no_answer = "got no answer"
-    else:  # earlier releases stored no counts of errors
+    else:  # the errors were not counted
         errors = {}
         no_answer = "got no answer or an error"
     if not errors and not unsent:

@@ -53,7 +53,7 @@ def link_mark_of(fault: FaultRecord) -> LinkMark | None:
         if mark in kinds:
             return mark
     if fault.actions is None or fault.traits.is_on_links:
-        return None  # its rules were all laid at once, or an earlier release recorded it
+        return None  # its rules were all laid at once, or its actions were not recorded
     if any(trouble.loss or trouble.flap_ns for trouble in fault.troubles):
         return "lossy"
     return "slow" if fault.troubles else None

@@ -30,7 +30,7 @@ def reason_rows(columns: Columns) -> Iterator[Row]:
 
 
 def _reason_counts(runs: Sequence[Summary]) -> list[Counter[str]]:
-    """The requests by error of each run, except the runs of earlier releases, which stored no such counts."""
+    """The requests by error of each run, except the runs that have no such counts."""
     return [Counter(run.effects.reasons) for run in runs if run.effects and run.effects.reasons is not None]
 
 

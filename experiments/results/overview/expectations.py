@@ -1,6 +1,6 @@
 """A stored expectation: what it names, and how it reads in words.
 
-A run stores an expectation as text, which may be written in another release's grammar. Such a line names nothing.
+A run stores an expectation as text, which today's grammar may reject. Such a line names nothing.
 """
 
 from collections.abc import Callable
@@ -23,7 +23,7 @@ _SUBJECTS = {"unknown_outcomes": "the number of unknown outcomes"}  # its title 
 
 
 def parsed(text: str) -> Expectation | None:
-    """None for a line in another release's grammar."""
+    """None for a line that can't be parsed."""
     try:
         return expect.parse(text)
     except ValueError:
@@ -49,7 +49,7 @@ def references(text: str) -> list[Reference]:
 
 
 def expectation_words(text: str) -> str:
-    """`raft: availability (write) is at least 99%`. A line in another release's grammar stays as it is."""
+    """`raft: availability (write) is at least 99%`. A line that can't be parsed stays as it is."""
     if (line := parsed(text)) is None:
         return text
     claim = line.claim

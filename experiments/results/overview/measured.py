@@ -71,7 +71,7 @@ def _judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
             return value_text
         if metrics.get(only_metric.name + only_metric.labels) is None:
             return f"{value_text}: {METRICS[only_metric.name].formula}"
-        return "not checked: the machine was too small for this run"  # as earlier releases judged such a run
+        return "not checked: the machine was too small for this run"  # only that leaves it without a value
     if checker := checker_of(line.text):
         return f"{checker} {value_text}"
     is_bound = only_metric is not None and is_lower_bound(only_metric.name + only_metric.labels, metrics)

@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from splitbrain.experiments.results.impact.checks_and_doubles import with_doubles
 from splitbrain.experiments.results.store import StoredRun, Summary, load_recording
 
 OF_TRAFFIC = ("messages_", "bytes_sent", "host_lag_")
@@ -13,7 +14,8 @@ def with_metrics(run: StoredRun) -> StoredRun:
 
     It keeps its state, and gets no verdicts. Its own code is not executed, even if it is trusted.
     """
-    if run.state in ("running", "complete") or (run.summary is not None and run.summary.metrics):
+    summary = run.stored_summary
+    if run.state in ("running", "complete") or (summary is not None and summary.metrics):
         return run
     from splitbrain.experiments.measure.metrics import measure_with_reasons, storable  # lazy: few runs were stopped
     from splitbrain.experiments.measure.recording.services import by_service  # lazy: as above
@@ -25,7 +27,8 @@ def with_metrics(run: StoredRun) -> StoredRun:
     metrics = storable(measured)
     if not recording.traffic.sent:
         metrics = {name: value for name, value in metrics.items() if not name.startswith(OF_TRAFFIC)}
-    return replace(run, summary=replace(run.summary or _unjudged(run), metrics=metrics, no_value=no_value))
+    summary = replace(summary or _unjudged(run), metrics=metrics, no_value=no_value)
+    return replace(run, summary=with_doubles(summary))
 
 
 def _unjudged(run: StoredRun) -> Summary:

@@ -17,7 +17,7 @@ runs/.groups/cache  harms and tests that follow from the runs; see `derived.py`
 runs/.activity-ID   the progress of a batch or a hunt; see `activity.py`
 
 `inputs.py` decides whether stored results still stand, for every command that resumes. `naming.py` resolves the names
-of runs and groups, and `reruns.py` decides which groups `NAME~N` counts.
+of runs and groups, and `reruns.py` decides which groups `NAME~N` counts. To open a run, call `results/opening.py`.
 
 Names are imported on first use, so that `list` reads the index without loading any checker or fabric.
 """
@@ -28,8 +28,7 @@ from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.results.store.folder import StoredRun, create, open_run
-    from splitbrain.experiments.results.store.naming import find_group, find_run, find_runs
+    from splitbrain.experiments.results.store.folder import StoredRun, create
     from splitbrain.experiments.results.store.origin import Origin
     from splitbrain.experiments.results.store.recorded import drop_journals, finalise, load_recording, tabled
     from splitbrain.experiments.results.store.summary import Expected, Summary
@@ -45,10 +44,6 @@ __all__ = [
     "create",
     "drop_journals",
     "finalise",
-    "find_group",
-    "find_run",
-    "find_runs",
     "load_recording",
-    "open_run",
     "tabled",
 ]

@@ -3,7 +3,7 @@
 A file begins with a checksum of its key and its content, so one that is damaged, truncated or renamed is not used. A
 file that can't be read or written is no error, and only costs time.
 
-The cache is inside `.groups`, because earlier releases take a new name in a store for one of the user's input files.
+The cache is inside `.groups`, because another splitbrain may take a new name in a store for a user's input file.
 """
 
 import hashlib

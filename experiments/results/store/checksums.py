@@ -172,6 +172,6 @@ def with_checksum(document: bytes) -> bytes:
 
 
 def fails_checksum(document: bytes) -> bool:
-    """Whether a result of `with_checksum` has changed. False for JSON without that key, as earlier releases wrote."""
+    """Whether a result of `with_checksum` has changed. False for JSON without that key."""
     before, key, _ = document.rpartition(_KEY)
     return bool(key) and document != with_checksum(before + b"}")

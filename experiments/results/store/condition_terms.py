@@ -31,7 +31,7 @@ class Matches(NamedTuple):
     """What a condition selects."""
 
     folders: set[str]
-    warnings: list[str]  # on values that are probably mistakes. Releases accepted them, so they change no result.
+    warnings: list[str]  # on values that are probably mistakes. They change no result.
 
 
 def terms_of(condition: str) -> list[Term]:

@@ -1,6 +1,6 @@
 """Reads the files that describe a run, `plan.json` and `summary.json`, and refuses them if they are damaged.
 
-Runs of earlier releases have no checksums. But their summary repeats parts of the plan, and `verdicts.json` repeats a
+A run may have no checksums. But its summary repeats parts of the plan, and `verdicts.json` repeats a
 part of the summary, so these are compared.
 """
 

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from splitbrain.experiments.define.selection import Selection, selected, selects
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.folder import StoredRun, open_run
+from splitbrain.experiments.results.store.folder import read_run
 from splitbrain.experiments.results.store.index import Entry, entries
-from splitbrain.experiments.results.store.naming import find_runs, group_entries, looked_in
+from splitbrain.experiments.results.store.naming import group_entries, latest_folders, looked_in
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 
@@ -36,7 +36,7 @@ class RunFilter(NamedTuple):
 NO_FILTER = RunFilter()
 
 
-def select_runs(store: Path, filters: RunFilter, name: str | None = None) -> list[StoredRun]:
+def select_entries(store: Path, filters: RunFilter, name: str | None = None) -> list[Entry]:
     """The runs that match the filters, oldest first.
 
     Args:
@@ -44,13 +44,8 @@ def select_runs(store: Path, filters: RunFilter, name: str | None = None) -> lis
 
     Raises:
         BadRequest: a filter is wrong, or no run matches.
-        StoreError: the store is empty, the name matches nothing, or a run can't be read.
+        StoreError: the store is empty, or the name matches nothing or a run that can't be read.
     """
-    return [open_run(store / entry.folder) for entry in select_entries(store, filters, name)]
-
-
-def select_entries(store: Path, filters: RunFilter, name: str | None = None) -> list[Entry]:
-    """Like `select_runs`, without opening the runs."""
     readable = [entry for entry in entries(store) if entry.state != "unreadable"]
     if not readable:
         raise StoreError(f"there is no run in {looked_in(store)}; `splitbrain run FILE` makes one")
@@ -78,7 +73,7 @@ def _folders_named(store: Path, readable: Sequence[Entry], name: str) -> set[str
     of_experiment = {entry.folder for entry in readable if entry.experiment == name}
     if of_experiment and not any(name in entry.tags for entry in readable):
         return of_experiment
-    return {run.path.name for run in find_runs(store, name)}
+    return {read_run(folder).path.name for folder in latest_folders(store, name)}
 
 
 def filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> Iterator[Entry]:

@@ -1,4 +1,4 @@
-"""Creates, finishes and opens a run's folder, and determines the run's state."""
+"""Creates, finishes and reads a run's folder, and determines the run's state."""
 
 import fcntl
 import os
@@ -128,10 +128,15 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
     is_trusted: bool = False  # whether the user-defined classes and models that it names are loaded; see `trusted`
 
     @property
+    def stored_summary(self) -> Summary | None:
+        """The summary without what an upgrade adds. Unlike `summary`, it never reads the recording."""
+        return self.summary
+
+    @property
     def start_wall_ns(self) -> int:
         """The wall time of the run's time 0, since 1970. Raises DamagedRun.
 
-        It is the time of the folder's creation for a simulated run, a run of an earlier release, and before time 0.
+        It is the time of the folder's creation for a run that has no `start.json`, such as a simulated one.
         """
         data = checksums.read(self.path, START, checksums.load(self.path))
         if data is None:
@@ -224,7 +229,7 @@ def _copy_tables(source: Path, folder: Path) -> dict[str, str]:
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
     """Write the first files of a run folder. Returns the descriptor that holds its lock, and their checksums."""
-    from splitbrain.experiments.results.store.user_classes import CLASSES, classes_of  # lazy, as in `open_run`
+    from splitbrain.experiments.results.store.user_classes import CLASSES, classes_of  # lazy, as in `read_run`
 
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
@@ -248,8 +253,11 @@ def _with_note(source: bytes) -> bytes:
     return source + AS_GIVEN if is_utf8 and source.endswith(b"\n") and not source.endswith(AS_GIVEN) else source
 
 
-def open_run(path: Path) -> StoredRun:
-    """Read a run's folder without running user code. Raises DamagedRun, or StoreError if it can't be read as a run."""
+def read_run(path: Path) -> StoredRun:
+    """Read a run's folder without running user code. Its summary is as stored; `opening.open_run` upgrades that too.
+
+    Raises: DamagedRun, or StoreError if it can't be read as a run.
+    """
     from splitbrain.experiments.results.store.user_classes import to_read  # lazy: `list` needs no systems or metrics
 
     path = path.absolute()

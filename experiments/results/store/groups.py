@@ -1,7 +1,7 @@
 """Tells whether a group that lacks runs was interrupted, is still running, or had finished before they were removed.
 
 The command of a table or a sweep holds the lock `.groups/ID`, and creates `.groups/ID.finished` once the group has all
-its runs. Earlier releases left no such mark, so it is also made before runs are removed.
+its runs. A stored group may lack that mark, so it is also made before runs are removed.
 """
 
 import fcntl
@@ -81,6 +81,6 @@ def mark_finished(store: Path, groups: Collection[str]) -> None:
 
 
 def _has_all(members: Sequence[Entry]) -> bool:
-    """False if an earlier release recorded no size."""
+    """False if no size was recorded."""
     planned = max(entry.group_size for entry in members)
     return 0 < planned <= sum(entry.state == "complete" for entry in members)

@@ -94,7 +94,7 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     anomaly: str = ""  # and why it failed
     is_expected: bool = False  # and whether the file expects or allows that
     item: str = "write"  # of `lost` and `doubled`: what is counted
-    lacking: tuple[str, ...] = ()  # only in earlier releases: the servers without them, if others had them
+    lacking: tuple[str, ...] = ()  # the servers without them, if others had them; now in `Impact.lacking`
     is_unknown: bool = False  # the run can't tell, as when no final read succeeded or requests were too few
     reply: Reply | None = None  # of `failed`: the commonest; of `lost` and `stale`: a 404, if every read got that
     replied: int = 0  # of `failed`: the requests that got its status
@@ -261,7 +261,7 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def hides_lost_records(self) -> bool:
-        """Whether its release counted no lost records, since it took them for the same loss as the lost messages."""
+        """Whether its rules counted no lost records, since they took them for the same loss as the lost messages."""
         losses = (harm for harm in (*self.harms, *self.usual_harms) if harm.kind == "lost" and not harm.is_unknown)
         return self.version <= WITH_HIDDEN_LOSSES and any(loss.item == "message" for loss in losses)
 

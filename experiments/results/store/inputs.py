@@ -37,7 +37,7 @@ class Build(NamedTuple):
     """The splitbrain that made a result."""
 
     version: str | None
-    sources: str  # "": a release that stored no hash
+    sources: str  # "": no hash was stored
 
     @property
     def is_other_release(self) -> bool:

@@ -82,7 +82,7 @@ def lag_in(impact: Impact, metrics: Mapping[str, float], *, too_small: bool) -> 
     if host_lag_ms * 1e6 <= TOO_LATE_NS:  # in real time on the simulator, the metric lacks what made the run too late
         host_lag_ms = inf
     factors, margin_ms, nears_timeout = impact.lag_factors, impact.lag_margin_ms, impact.lag_nears_timeout
-    if margin_ms is None:  # release 49eeb5e measured only some factors, and earlier ones nothing
+    if margin_ms is None:  # it was not measured, and at most some of the factors were
         margin_ms, nears_timeout = inf if factors or impact.machine_late else 0, True
         factors = _for_all_labels(factors, metrics)
     if too_small and margin_ms < EXPLAINS * host_lag_ms:

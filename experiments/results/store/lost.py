@@ -24,7 +24,7 @@ def lost_runs(runs: Sequence[StoredRun], name: str | None = None) -> list[str]:
 
 
 def count_lacking(group: Sequence[Entry]) -> int:
-    """How many of a group's planned runs are not complete. Earlier releases recorded no size; their folders count."""
+    """How many of a group's planned runs are not complete. Without a recorded size, its folders count."""
     size = max((entry.group_size for entry in group), default=0) or len(group)
     return max(0, size - sum(entry.state == "complete" for entry in group))
 
@@ -43,7 +43,7 @@ def names_group(name: str, run: StoredRun) -> bool:
 def _lost_of(group: str, members: Sequence[StoredRun]) -> Iterator[str]:
     unfinished = [run for run in members if run.state != "complete"]
     size = max(run.origin.group_size for run in members)
-    if not size:  # an earlier release did not record it
+    if not size:  # it was not recorded
         yield from map(_unfinished, unfinished)
         return
     stored = [entry for entry in entries(members[0].path.parent) if entry.group == group]
@@ -55,5 +55,6 @@ def _lost_of(group: str, members: Sequence[StoredRun]) -> Iterator[str]:
 
 
 def _unfinished(run: StoredRun) -> str:
-    why = f": {run.summary.failed}" if run.summary is not None and run.summary.failed else ""
+    summary = run.stored_summary
+    why = f": {summary.failed}" if summary is not None and summary.failed else ""
     return f"run {run.origin.run} ({run.plan.title}, seed {run.plan.seed}) is {run.state}{why}"

@@ -1,16 +1,17 @@
 """Resolves names of runs and groups. Each entry point takes the first of its meanings that matches:
 
-find_run        1. the path of a run's folder, or of its plan   2. `@last`, `@last-group`, each also with `~N`
+run_folder      1. the path of a run's folder, or of its plan   2. `@last`, `@last-group`, each also with `~N`
                 3. a run's folder name or id   4. a tag   5. a prefix of 3   6. `NAME~N`
 group_entries   1. the path of a run's folder, which gives nothing   2. `@last-group`, also with `~N`
                 3. a tag that is no group's id   4. a sweep's id, for its newest group   5. a group's id
                 6. a prefix of 4, or of the id of a group outside sweeps   7. `NAME~N`
-find_group      1. as `group_entries`   2. as `find_run`
-find_runs       1. `NAME`, unless it is also a run's path, folder name or id, a group's id or a tag   2. as `find_group`
-find_entries    1. a group's id   2. as `find_group`
+group_folders   1. as `group_entries`   2. as `run_folder`
+latest_folders  1. `NAME`, unless it is also a run's path, folder name or id, a group's id or a tag
+                2. as `group_folders`
+find_entries    1. a group's id   2. as `group_folders`
 
 `NAME` is an experiment's latest group, and `NAME~N` the Nth before it, not counting those that `reruns.py` leaves out.
-A meaning that matches several runs in `find_run`, or a prefix of several groups, is an error: the next is not tried.
+A meaning that matches several runs in `run_folder`, or a prefix of several groups, is an error: the next is not tried.
 """
 
 import re
@@ -22,7 +23,6 @@ from typing import TypeVar
 
 from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.folder import StoredRun, open_run
 from splitbrain.experiments.results.store.index import LOCK, Entry, entries, entry_of, locked
 from splitbrain.experiments.text.plurals import counted
 
@@ -30,15 +30,11 @@ SHOWN = 5  # most names listed in an error
 T = TypeVar("T")
 
 
-def find_run(store: Path, name: str) -> StoredRun:
-    """Open the run that a name refers to.
+def run_folder(store: Path, name: str) -> Path:
+    """The folder of the run that a name refers to.
 
     Raises: StoreError if it matches no run or several; the message lists candidates.
     """
-    return open_run(_folder(store, name))
-
-
-def _folder(store: Path, name: str) -> Path:
     path = Path(name)
     path = path.parent if path.name == PLAN else path
     if is_run_folder(path):
@@ -54,16 +50,16 @@ def _folder(store: Path, name: str) -> Path:
     raise _unknown(name, [spelling for entry in stored for spelling in (entry.folder, _id(entry), *entry.tags)], store)
 
 
-def find_group(store: Path, name: str) -> list[StoredRun]:
+def group_folders(store: Path, name: str) -> list[Path]:
     """The runs of a group or with a tag, in the order in which they ran. The name of a run gives that run alone.
 
     Raises: StoreError if the name matches nothing, or is ambiguous.
     """
-    return [open_run(store / entry.folder) for entry in group_entries(store, name)] or [find_run(store, name)]
+    return [store / entry.folder for entry in group_entries(store, name)] or [run_folder(store, name)]
 
 
 def find_entries(store: Path, name: str) -> dict[Path, Entry]:
-    """The folders that `find_group` would open, with their index entries; they may be damaged. Raises StoreError.
+    """The folders of `group_folders`, with their index entries; they may be damaged. Raises StoreError.
 
     They are to be removed, so a sweep's id first means the group that is listed under it.
     """
@@ -71,7 +67,7 @@ def find_entries(store: Path, name: str) -> dict[Path, Entry]:
     group = listed_under_name or group_entries(store, name)
     if group:
         return {store.absolute() / entry.folder: entry for entry in group}
-    folder = _folder(store, name).absolute()
+    folder = run_folder(store, name).absolute()
     entry = entry_of(str(folder))
     if entry.problem and not entry.run and not (folder / LOCK).exists():
         raise StoreError(entry.problem)  # nothing shows that it is a run: other programs write a plan.json too
@@ -80,18 +76,18 @@ def find_entries(store: Path, name: str) -> dict[Path, Entry]:
     return {folder: entry}
 
 
-def find_runs(store: Path, name: str) -> list[StoredRun]:
-    """Like `find_group`, for read-only commands, in which an experiment's name refers to its latest group.
+def latest_folders(store: Path, name: str) -> list[Path]:
+    """Like `group_folders`, for read-only commands, in which an experiment's name refers to its latest group.
 
     Raises: StoreError if the name matches nothing, or more than one run or group.
     """
     if is_run_folder(Path(name)):
-        return find_group(store, name)
+        return group_folders(store, name)
     stored = entries(store)
     groups = groups_by_experiment(stored).get(name)
     if not groups or _has_exact_match(stored, name):
-        return find_group(store, name)
-    return [open_run(store / entry.folder) for entry in stored if entry.group == groups[-1]]
+        return group_folders(store, name)
+    return [store / entry.folder for entry in stored if entry.group == groups[-1]]
 
 
 def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:

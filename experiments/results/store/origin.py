@@ -13,9 +13,7 @@ from splitbrain.experiments.results.store.checkout import commit_of
 
 LIBRARIES = ("splitbrain", "msgspec", "msgpack", "numpy", "duckdb", "pyzmq", "ray")
 INSTALLED = ".dist-info"
-# Under version 1, two copies of a request could get contradicting answers. Invariants were not checked if messages
-# were recorded, or if the file named only those of one service. Some metrics had other definitions.
-ENGINE = 2
+ENGINE = 2  # `results/upgrade/recording.py` says how the recordings of version 1 differ
 SOURCE_SUFFIXES = (".py", ".pyx", ".pxd", ".yaml", ".json", ".csv")
 
 

@@ -19,6 +19,6 @@ def release_of(run: StoredRun) -> tuple[str | None, int]:
 
 def measured_anew(run: StoredRun) -> StoredRun:
     """A complete run with its metrics by today's definitions. Raises StoreError if it can't be read."""
-    assert run.summary is not None, "a complete run has one"
+    assert run.stored_summary is not None, "a complete run has one"
     metrics = storable(measure(load_recording(run.path)))
-    return replace(run, summary=replace(run.summary, metrics=metrics))
+    return replace(run, summary=replace(run.stored_summary, metrics=metrics))

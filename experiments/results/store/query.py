@@ -22,7 +22,7 @@ from splitbrain.experiments.measure.recording.stored_values import to_json
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.folder import open_run
+from splitbrain.experiments.results.store.folder import read_run
 from splitbrain.experiments.results.store.index import Entry, ShortSummary, entries
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.store.record_files import RecordFiles, Warn, with_unique_ids
@@ -348,7 +348,7 @@ def _settings(scope: QueryScope) -> Table:
     rows = []
     for entry in scope.runs:
         try:
-            run = open_run(scope.store / entry.folder)
+            run = read_run(scope.store / entry.folder)
         except StoreError as error:  # removed a moment ago, or changed
             scope.warn(str(error))
             continue

@@ -13,15 +13,16 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.cluster.journal import FABRIC_EVENTS, WITH_MESSAGES, Entry, Written
+from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written
 from splitbrain.cluster.journal_reader import DamagedJournal, read_flushes, read_journal
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.actors import checkers_of, event_types, topology_of, with_plan
+from splitbrain.experiments.define.plan.actors import event_types, topology_of, with_plan
 from splitbrain.experiments.measure.recording import LazyEvents, Recorder, Recording, record
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.errors import DamagedRun, StoreError
-from splitbrain.experiments.results.store.folder import JOURNALS, StoredRun, open_run
+from splitbrain.experiments.results.store.folder import JOURNALS, StoredRun, read_run
+from splitbrain.experiments.results.upgrade import is_recording_current
 
 AT_ONCE = 4_096  # entries per batch
 CHECK_SIZE_EVERY = 64  # batches of entries between checks of the journals' size
@@ -37,7 +38,7 @@ def load_recording(folder: Path) -> Recording:
 
     Raises: StoreError if the folder is not a run's, or has events that this splitbrain doesn't know.
     """
-    return recording_of(open_run(folder))
+    return recording_of(read_run(folder))
 
 
 def recording_of(stored: StoredRun) -> Recording:
@@ -49,14 +50,21 @@ def recording_of(stored: StoredRun) -> Recording:
     with as_damage(stored.path):
         recording = _read_recording(stored.path, plan)
     if not stored.is_trusted:  # the user's code is not loaded, so its stored results stand in
-        verdicts = {} if stored.summary is None else stored.summary.verdicts
-        values = {} if stored.summary is None else {**stored.summary.no_value, **stored.summary.metrics}
+        summary = stored.stored_summary
+        verdicts = {} if summary is None else summary.verdicts
+        values = {} if summary is None else {**summary.no_value, **summary.metrics}
         own = msgspec.structs.replace(recording.own, stored=values)
         recording = msgspec.structs.replace(recording, stored_verdicts=verdicts, own=own)
-    if stored.origin.engine > 1:  # `origin.ENGINE` says what the first one did otherwise
+    return in_current_format(recording, stored)
+
+
+def in_current_format(recording: Recording, stored: StoredRun) -> Recording:
+    """The last step of reading a stored run's recording, or a part of it."""
+    if is_recording_current(stored):
         return recording
-    looked = recording.looked and plan.record not in WITH_MESSAGES and "invariants" in checkers_of(plan)
-    return msgspec.structs.replace(recording, copies_may_differ=True, looked=looked)
+    from splitbrain.experiments.results.upgrade.recording import upgraded_recording  # lazy: few runs need it
+
+    return upgraded_recording(recording, stored)
 
 
 def _read_recording(folder: Path, plan: Plan) -> Recording:

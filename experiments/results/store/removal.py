@@ -144,7 +144,7 @@ def _holding_lock(folder: Path) -> Iterator[None]:
     """Take a run's lock. Raises StoreError if the run is in progress, since its driver then holds the lock."""
     try:
         descriptor = os.open(folder / LOCK, os.O_RDWR)
-    except FileNotFoundError:  # written by a release without lock files
+    except FileNotFoundError:  # the run has no lock file
         yield
         return
     try:

@@ -41,7 +41,7 @@ from splitbrain.experiments.measure.recording.databases import connection_for, s
 from splitbrain.experiments.measure.recording.long_history import HELD, LongHistory
 from splitbrain.experiments.measure.recording.stored_values import OPERATION_SQL, operation_of
 from splitbrain.experiments.results.store import StoredRun, tabled, tables
-from splitbrain.experiments.results.store.recorded import OF_RECORDS, as_damage
+from splitbrain.experiments.results.store.recorded import OF_RECORDS, as_damage, in_current_format
 
 Ints = NDArray[np.int64]
 T = TypeVar("T")
@@ -134,7 +134,7 @@ def opened(stored: StoredRun, *, loads_history: bool = True) -> Iterator[Source]
         with as_damage(stored.path, (*OF_RECORDS, duckdb.Error)):
             _add_tables(connection, folder, loads_history=loads_history)
             entries = list(tables.read_events(folder, event_types(stored.plan), only=_drawn_events(stored.plan)))
-            recording = _recording(stored.plan, connection, entries)
+            recording = _recording(stored, connection, entries)
             [(count,)] = connection.execute("SELECT count(*) FROM history").fetchall()
             if count > HELD:
                 recording = msgspec.structs.replace(recording, history=LongHistory(folder / tables.HISTORY, count))
@@ -166,11 +166,14 @@ def _add_tables(connection: duckdb.DuckDBPyConnection, folder: Path, *, loads_hi
         )
 
 
-def _recording(plan: Plan, connection: duckdb.DuckDBPyConnection, entries: list[Any]) -> Recording:
+def _recording(stored: StoredRun, connection: duckdb.DuckDBPyConnection, entries: list[Any]) -> Recording:
+    plan = stored.plan
     recording = record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, entries)
     last = (
         "SELECT greatest((SELECT max(coalesce(ended_ns, invoke_ns)) FROM history), (SELECT max(time_ns) FROM events))"
     )
     [(last_ns,)] = connection.execute(last).fetchall()
     faults = with_traits(recording.faults, plan)
-    return msgspec.structs.replace(recording, end_ns=last_ns or plan.duration_ns, models=models_of(plan), faults=faults)
+    end_ns = last_ns or plan.duration_ns
+    recording = msgspec.structs.replace(recording, end_ns=end_ns, models=models_of(plan), faults=faults)
+    return in_current_format(recording, stored)

@@ -143,14 +143,14 @@ class Effects(msgspec.Struct, frozen=True, kw_only=True):
     faults: tuple[FaultEffect, ...] = ()  # only the first few
     remarks: tuple[str, ...] = ()
     # For each error that counts against availability, how many operations after the warm-up got it as their reply.
-    errors: dict[str, int] | None = None  # None: stored by an earlier release
-    timeline: Timeline | None = None  # None: stored by an earlier release, or ended within the warm-up
-    users: UserTimeline | None = None  # None: stored by an earlier release; see `results.completed`
+    errors: dict[str, int] | None = None  # None: not counted
+    timeline: Timeline | None = None  # None: not stored, or the run ended within the warm-up
+    users: UserTimeline | None = None  # None: not measured
     reasons: dict[str, int] | None = None  # like `errors`, but of all requests that did not succeed
     refused: int = 0  # those of them that a service refused, which counts as an answer
     missed: int = 0  # of the injected faults, those that are known to have hit nothing
     recovery_note: str = ""  # the one of `remarks` that explains the times of recovery
-    steps: tuple[StepRecord, ...] | None = None  # None: stored by an earlier release; see `results.completed`
+    steps: tuple[StepRecord, ...] | None = None  # None: not stored
     commands: tuple[CommandRecord, ...] | None = None  # likewise
 
     @property
@@ -212,12 +212,12 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     too_small: bool = False  # the machine could not keep up, so expectations take its performance metrics as ranges
     start_s: float | None = None  # until all nodes ran, on Ray
     memory_mb: float | None = None  # of the hosts' processes at the end, on Ray
-    effects: Effects | None = None  # None: nothing readable was recorded, or an earlier release ran it
+    effects: Effects | None = None  # None: not stored, as when nothing readable was recorded
     untested: tuple[str, ...] = ()  # what the checks that passed had no chance to find, such as "no compare failed"
     first_leader: str = ""  # the region of the first leader after the warm-up; "": none, many groups, or not stored
-    anomalies: dict[str, Anomaly] = {}  # by failed check; earlier releases stored none
+    anomalies: dict[str, Anomaly] = {}  # by failed check; `anomaly_lines` finds any that are missing
     machines: dict[str, tuple[str, ...]] = {}  # on a Ray cluster: the names of the nodes, by their machine's address
-    impact: Impact | None = None  # None: nothing readable was recorded, or an earlier release ran it
+    impact: Impact | None = None  # None: not measured, as when nothing readable was recorded
     lost_clients: tuple[LostClient, ...] = ()  # those that a lost host took with it; such a run passes nothing
 
     @property
@@ -237,10 +237,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def untested_steps(self) -> tuple[StepRecord, ...]:
-        """The steps that the run did not test, and the optional ones too if no fault hit anything.
-
-        For a run of an earlier release, call `completed.with_users` first.
-        """
+        """The steps that the run did not test, and the optional ones too if no fault hit anything."""
         effects = self.effects or Effects()
         fallen_short = (step for step in effects.steps or () if step.outcome != "injected")
         no_fault_hit = effects.injected <= effects.missed

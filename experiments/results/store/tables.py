@@ -59,7 +59,7 @@ HISTORY_COLUMNS = {
     "server": "INTEGER",
 }
 WITH_SERVER = "UNION ALL BY NAME SELECT NULL::INTEGER AS server WHERE false"
-"""After a query of histories, this adds the column that the runs of releases up to 0.9.5 lack."""
+"""After a query of histories, this adds the column `server`, which a stored history may lack."""
 PART = 20_480  # rows buffered before a write; a multiple of DuckDB's vector size
 GROUP = "8MB"  # largest row group; single rows can hold a whole log
 WAITING = 20_000  # most operations that may wait for an earlier one to end

@@ -26,7 +26,7 @@ class LeaderSteps(msgspec.Struct, frozen=True):
     regions: dict[str, str]  # by the server's name
     first: int
     count: int
-    service: str = ""  # earlier releases stored the leaders of only one
+    service: str = ""  # "" if the run stored the leaders of only one
 
 
 class UserGroup(NamedTuple):
@@ -63,7 +63,7 @@ class UserTimeline(msgspec.Struct, frozen=True, kw_only=True):
     """What screens need of the table of users."""
 
     pools: tuple[PoolSteps, ...] = ()
-    percentiles: tuple[Wait, ...] = ()  # only in earlier releases
+    percentiles: tuple[Wait, ...] = ()  # unused, but a stored summary may have it
     closed_loops: tuple[str, ...] = ()
     fault_throughputs_ops_s: dict[str, float] = {}  # of each of those, while any fault was active
     calm_throughputs_ops_s: dict[str, float] = {}  # outside the faults and their recoveries

@@ -46,7 +46,7 @@ def to_read(plan: Plan, folder: Path) -> Plan:
         return plan
     use_copies = partial(use_code, folder)
     if (text := checksums.read(folder, CLASSES, checksums.load(folder))) is None:
-        from splitbrain.experiments.results.store.old_classes import derived  # lazy: only for runs of old releases
+        from splitbrain.experiments.results.upgrade.classes import derived  # lazy: few runs lack the file
 
         return with_classes(plan, derived(folder, plan, kept_code(folder)), use_copies)
     try:

@@ -49,7 +49,7 @@ def _modules_beside(files: tuple[Source, ...]) -> dict[str, Source]:
 
 
 def kept_code(folder: Path) -> OwnCode | None:
-    """A run's `code.json`; None if it used no files of the user's, or is from release 0.3.0 or earlier.
+    """A run's `code.json`; None if it used no files of the user's, or kept no copies.
 
     Raises: DamagedRun; OSError or msgspec.DecodeError if the file exists but can't be read.
     """

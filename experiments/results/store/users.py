@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.folder import StoredRun
-from splitbrain.experiments.results.store.recorded import as_damage, recording_of
+from splitbrain.experiments.results.store.recorded import as_damage, in_current_format, recording_of
 from splitbrain.experiments.results.store.verified import verify_record
 
 EVENTS = (Abandoned, FaultInjected, FaultHealed, FinalPhaseEntered, HostClock)
@@ -20,9 +20,9 @@ MOST_DECODED = 8_000  # operations; for more, querying a few columns is faster, 
 
 
 def load_table(run: StoredRun) -> Table:
-    """The table of a run of any release. Raises StoreError if the run can't be read."""
-    metrics = run.summary.metrics if run.summary else {}
-    # Earlier releases, which lack downtime, did not count the stale reads of every workload.
+    """The table of a run. Raises StoreError if the run can't be read."""
+    metrics = run.stored_summary.metrics if run.stored_summary else {}
+    # Only metrics that include downtime have counted the stale reads of every workload.
     is_fresh = metrics.get("stale_reads_share", 0 if "downtime_ms" in metrics else None) == 0
     needs_calls = len(run.plan.parts) > 1 and not is_fresh  # they show which services share their keys
     if needs_calls or not tables.written(run.path):
@@ -40,4 +40,4 @@ def _of_clients(run: StoredRun, *, in_file: bool) -> Recording:
         recording = record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, entries, told_until_ns=end_ns)
         # `only` counts the operations.
         history = LongHistory(folder / tables.HISTORY, 0).only("true") if in_file else tables.read_history(folder)
-        return with_plan(replace(recording, history=history), plan)
+        return in_current_format(with_plan(replace(recording, history=history), plan), run)

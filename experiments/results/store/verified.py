@@ -1,6 +1,6 @@
 """Verifies a run's Parquet files before they are read, once per process. All readers go through here.
 
-A table that has no checksum, because an earlier release wrote it or its run was cut off, is checked by its content.
+A table that has no checksum, as when its run was cut off, is checked by its content.
 """
 
 from pathlib import Path
@@ -50,7 +50,7 @@ def table(folder: Path, name: str, state: str) -> Path | None:
 def _damage_of(path: Path) -> str:
     columns = COLUMNS[path.name]
     damage = damage_of(path, columns)
-    if OTHER_COLUMNS in damage and path.name == HISTORY:  # the runs of releases up to 0.9.5 lack one
+    if OTHER_COLUMNS in damage and path.name == HISTORY:  # it may lack `server`
         return damage_of(path, {name: kind for name, kind in columns.items() if name != "server"})
     return damage
 
@@ -65,7 +65,7 @@ def required_table(run: StoredRun, name: str) -> Path:
 
 def lacking(run: StoredRun, file: str) -> StoreError:
     """The error for a run that has not written one of its tables."""
-    return StoreError(f"{run.path.name} has no {file}{' yet' if run.summary is None else ''}: it is {run.state}")
+    return StoreError(f"{run.path.name} has no {file}{' yet' if run.stored_summary is None else ''}: it is {run.state}")
 
 
 def verify_record(run: StoredRun) -> None:
@@ -104,7 +104,7 @@ def _compare_counts(run: StoredRun, seconds: Path | None) -> None:
         ("ok", history, f"SELECT count(*) {counted} AND outcome = 'ok'"),
         ("messages_sent", events, f"SELECT {sent} FROM {parquet.FILE} WHERE kind = 'Traffic'"),
     ):
-        stored = run.summary.metrics.get(metric) if run.summary else None
+        stored = run.stored_summary.metrics.get(metric) if run.stored_summary else None
         if stored is not None and stored != (recounted := _count(query, path)):
             raise DamagedRun(run.path, f"{metric} is {stored:.0f} in {SUMMARY}, and {recounted} by {path.name}")
 

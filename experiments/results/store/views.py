@@ -74,7 +74,7 @@ _HISTORY = {
     "result": "the answer, as JSON",
     "error": "a name in actors/errors.py",
     "ended_ns": "when the client learned the outcome or gave up; NULL if it never did",
-    "server": "the node that answered, by its number in `events`: 0 is the first; NULL if none did, or in old runs",
+    "server": "the node that answered, by its number in `events`: 0 is the first; NULL if none did, or if not recorded",
 }
 _EVENTS = {
     "time_ns": "since the start",

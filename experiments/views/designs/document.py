@@ -15,8 +15,8 @@ from splitbrain.experiments.views.designs.order import shown_table
 def document_of(comparison: Comparison, fail_on: str | None = None, options: Options | None = None) -> dict[str, Any]:
     """The comparison as plain values.
 
-    The keys that earlier releases had name the sides as those did, since scripts look the titles up. Only `table` has
-    the titles of the screen.
+    Most keys name the sides by their stable titles, since scripts look the titles up. Only `table` has the titles of
+    the screen.
     """
     released = comparison.with_released_titles()
     gate_json = gate_of(released, fail_on, options).to_json() if fail_on else None

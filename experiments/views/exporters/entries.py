@@ -22,6 +22,7 @@ from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
 from splitbrain.experiments.measure.recording.stored_values import OPERATION_SQL, operation_of
 from splitbrain.experiments.results.store import StoredRun, StoreError, load_recording, tables
 from splitbrain.experiments.results.store.event_rows import tag_of
+from splitbrain.experiments.results.store.recorded import in_current_format
 from splitbrain.experiments.results.store.verified import required_table
 
 
@@ -91,7 +92,8 @@ def outline(stored: StoredRun) -> Recording:
     """
     kinds = (FaultInjected, FaultHealed, FaultTouched, FaultSkipped, Traffic)
     plan = stored.plan
-    return record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, entries(stored, kinds))
+    recording = record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, entries(stored, kinds))
+    return in_current_format(recording, stored)
 
 
 def recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:

@@ -12,7 +12,8 @@ from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.impact.run_impact import impact_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
-from splitbrain.experiments.results.store import Summary, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.views.exporters.openmetrics import Change, Series
 

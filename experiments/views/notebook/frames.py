@@ -36,7 +36,8 @@ def summary_rows(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
     rows = []
     for run in runs:
         identity = {"run": run.origin.run, "variant": run.plan.variant, "seed": run.plan.seed}
-        identity |= {"fabric": run.plan.fabric, "ok": run.summary.ok if run.summary else None}
-        values = run.plan.params | (run.summary.metrics if run.summary else {})
+        summary = run.stored_summary
+        identity |= {"fabric": run.plan.fabric, "ok": summary.ok if summary else None}
+        values = run.plan.params | (summary.metrics if summary else {})
         rows.append(identity | values | identity)  # twice: its columns come first, and beat a parameter `seed`
     return rows

@@ -45,7 +45,7 @@ def _listed(check: str, verdict: Verdict) -> Iterator[Break]:
 
 
 def _recovered(source: Source, check: str, cases: Sequence[Contradiction]) -> list[Break]:
-    """The moments of a verdict without violations, as the releases stored it, from the run's record."""
+    """The moments of a verdict without violations, from the run's record."""
     checker, service = split_check_name(check)
     if checker != "invariants":
         return [Break(_shown_at_ns(case), check, case.words) for case in cases if case.check == check]

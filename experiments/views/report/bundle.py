@@ -8,7 +8,8 @@ from typing import Any
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.users.stored_tables import table_in_evidence
 from splitbrain.experiments.define.plan.plan import matrix_label
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.derived import remembered
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.source import opened

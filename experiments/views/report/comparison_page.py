@@ -16,7 +16,6 @@ from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
-from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.broken import untested_in
@@ -71,7 +70,6 @@ def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]
 
 def sides_page(sides: Sequence[Runs], drawn: Drawn, options: PageOptions) -> Page:
     """The whole page: the answer, then the charts over time, the checks and the details."""
-    sides = list(map(completed, sides))
     comparison, left_out = compared(sides, options, with_shift=len(sides) <= changes.MOST_DETAILED)
     columns = columns_of(sides, comparison)
     runs = [run for column in columns for run in column.runs]
@@ -107,14 +105,6 @@ def sides_page(sides: Sequence[Runs], drawn: Drawn, options: PageOptions) -> Pag
     )
     data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
     return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)
-
-
-def completed(side: Runs) -> Runs:
-    """The side with the users and harms of an earlier release's runs, so that a page derives them only once."""
-    runs = list(map(with_users, side.runs))
-    if isinstance(side.runs, NewestRuns):
-        runs = NewestRuns(runs, side.runs.left_out, filtered_out=side.runs.filtered_out)
-    return side._replace(runs=runs)
 
 
 def compared(sides: Sequence[Runs], options: PageOptions, *, with_shift: bool) -> tuple[Comparison | None, list[str]]:

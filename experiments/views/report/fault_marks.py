@@ -8,7 +8,7 @@ from typing import Any
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fault_description import ActionKind, LinkMark
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.measure.recording import FaultRecord, old_facts
+from splitbrain.experiments.measure.recording import FaultRecord
 from splitbrain.experiments.results.overview.default_wording import link_mark_of, sides_of_cuts
 from splitbrain.experiments.results.overview.fault_words import sides_of, wording_of
 from splitbrain.experiments.views.report.cluster_picture import Site
@@ -44,10 +44,8 @@ def rules(fault: FaultRecord, topology: Topology) -> list[Rule]:
     mark = _link_mark(fault, topology)
     if mark is None:
         return []
-    if fault.links is None:
-        return old_facts.links(fault, topology)
     worst = [(action.nodes, action.targets) for action in fault.actions or () if action.kind == mark]
-    links = worst if worst and not wording_of(fault, topology).link_mark else fault.links
+    links = worst if worst and not wording_of(fault, topology).link_mark else fault.links or ()
     return [(frozenset(sources), frozenset(targets)) for sources, targets in links]
 
 

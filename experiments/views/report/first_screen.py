@@ -28,7 +28,7 @@ MOST_UNMET = 2  # expectations; the others are collapsed, which a failed check n
 
 
 def overview_of(columns: Sequence[Runs], *, is_group_ok: bool = True) -> Overview:
-    """The overview with a column for each of these, whose runs come from `with_users`."""
+    """The overview with a column for each of these."""
     return overview(_judged(columns), total=sum(len(runs) for _, runs in columns), is_group_ok=is_group_ok)
 
 

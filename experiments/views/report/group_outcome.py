@@ -63,7 +63,8 @@ def group_outcome(runs: Sequence[StoredRun], lost: Sequence[str]) -> GroupOutcom
     is_one_group = len({run.origin.group for run in runs}) == 1 and len(runs) >= runs[0].origin.group_size
     if not is_complete or not is_one_group:
         return GroupOutcome(is_complete, lost)
-    return GroupOutcome(is_complete, lost, judgement_of((run.plan, run.summary) for run in runs if run.summary))
+    judgement = judgement_of((run.plan, run.stored_summary) for run in runs if run.stored_summary)
+    return GroupOutcome(is_complete, lost, judgement)
 
 
 def _statement(claim: JudgedClaim) -> Markup:

@@ -11,7 +11,6 @@ from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import Shares, shares_of
 from splitbrain.experiments.results.impact.run_impact import impact_of
-from splitbrain.experiments.results.impact.runs import with_harms
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.source import Source, once_per_source
@@ -54,7 +53,7 @@ def strips_of(run: StoredRun, pools: Iterable[Collection[tuple[str, str, str]]])
     """
     if (evidence := stored_evidence(run.path)) is None:
         return Strips(None, Impact(), {})
-    summary = with_harms(run).summary
+    summary = run.summary
     shown = {index: evidence.facts.users[index] for index in evidence.measured_groups()}
     impact = summary.impact if summary and summary.impact else impact_of(run.plan, evidence)
     pool_of = {group: index for index, pool in enumerate(pools) for group in pool}

@@ -10,7 +10,6 @@ from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction
-from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.overview.caveats import of_latencies
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.readings import summary_text
@@ -83,7 +82,6 @@ def run_page(source: Source, commands: Commands, *, most_messages: int | None = 
     Args:
         most_messages: a smaller maximum than usual, for a page that shares its file with others.
     """
-    source = source._replace(stored=with_users(source.stored))
     stored, gathered = source.stored, _gather(source, most_messages)
     strips, strip_data = scene({stored.plan.variant or stored.plan.experiment: [scene_of(source)]})
     together = group_outcome([stored], ())

@@ -52,7 +52,7 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun) -> Markup:
 def _steps(stored: StoredRun, rows: list[FaultImpact]) -> tuple[StepRecord, ...]:
     """What became of each step, except those whose commands have their outcomes in the table of harms.
 
-    It is computed only for a run without a summary, or of a release that stored none.
+    It is computed only if the run's summary lacks it.
     """
     effects = stored.summary.effects if stored.summary else None
     if effects and effects.steps is not None:

@@ -25,7 +25,6 @@ from splitbrain.experiments.views.report.comparison_page import (
     caveats_of,
     columns_of,
     compared,
-    completed,
     state_of,
 )
 from splitbrain.experiments.views.report.elements import caveat, folded, note
@@ -54,7 +53,6 @@ def survival_page(
     runs = [run for side in sides for run in side.runs]
     if not (all(scenario_of(run.plan) for run in runs) or has_fault_variants([run.plan for run in runs])):
         return None
-    sides = list(map(completed, sides))
     runs = [run for side in sides for run in side.runs]
     is_whole = bool(options.lost) or len(runs) >= runs[0].origin.group_size
     is_group = is_whole and len({run.origin.group for run in runs}) == 1

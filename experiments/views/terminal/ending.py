@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan.scenarios import has_designs
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.folder import origin_of
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.bad_request import BadRequest

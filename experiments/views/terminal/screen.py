@@ -13,10 +13,11 @@ from rich.text import Text
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_not_repeatable
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.readings import USUAL
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.store import StoreError, open_run
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.overview.metric_lines import metric_rows, usual_rows

@@ -16,15 +16,8 @@ from support.stores.damage import flip, without_checksums
 
 from splitbrain import load_run
 from splitbrain.cluster.engine.flight import flights_of
-from splitbrain.experiments.results.store import (
-    StoreError,
-    checksums,
-    folder,
-    index,
-    load_recording,
-    open_run,
-    verified,
-)
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoreError, checksums, folder, index, load_recording, verified
 from splitbrain.experiments.results.store.checksums import CHECKSUMS
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.index import entries

@@ -6,7 +6,8 @@ import msgspec
 import pytest
 
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
-from splitbrain.experiments.results.store import StoreError, create, find_group, find_run, find_runs
+from splitbrain.experiments.results.opening import find_group, find_run, find_runs
+from splitbrain.experiments.results.store import StoreError, create
 
 PLAN = Plan(
     experiment="election",

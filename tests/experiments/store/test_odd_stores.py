@@ -11,7 +11,7 @@ from support.command import Said, splitbrain, write
 from splitbrain import experiments
 from splitbrain.experiments.measure.recording import parquet
 from splitbrain.experiments.measure.recording.databases import small_connection
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.tables import EVENTS, HISTORY, write_rows
 
 COUNTED = "SELECT seed, node, count(*) AS n FROM history JOIN runs USING (run) GROUP BY ALL ORDER BY ALL"

@@ -23,7 +23,7 @@ from splitbrain.experiments.define.plan.timeline import describe
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.metrics import measure
 from splitbrain.experiments.results.judge import judge_run
-from splitbrain.experiments.results.store import folder as folders
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import user_classes
 from splitbrain.experiments.run.execute import execute
 
@@ -256,7 +256,7 @@ def test_an_imported_class_with_other_fields_is_not_taken_for_an_event(made, tmp
 def test_the_plan_of_an_opened_run_is_executed_with_its_copies_if_the_files_are_gone(made, tmp_path, monkeypatch):
     monkeypatch.setattr(user_class, "_copies", {})
     home = made.parents[1] / "files"
-    stored, away = folders.open_run(made), home.rename(home.with_name("away"))
+    stored, away = open_run(made), home.rename(home.with_name("away"))
     try:
         again = execute(stored.plan, tmp_path, group="g", watch=lambda _: None)
     finally:

@@ -18,14 +18,15 @@ from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import Journal
 from splitbrain.experiments.define import plan as plans
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.measure.recording import many_events, recording
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import (
     StoreError,
     Summary,
     create,
     finalise,
     load_recording,
-    open_run,
     recorded,
     tables,
 )
@@ -37,6 +38,7 @@ from splitbrain.experiments.run.runner import run_plan
 ROOT = Path(__file__).resolve().parents[3]
 
 PLAN = Plan(
+    revision=REVISION,
     experiment="Two leaders / one term!",
     seed=7,
     duration_ns=5_000_000_000,

@@ -134,7 +134,7 @@ def quantiles(values: Sequence[float]) -> dict[str, float]:
     """p50, p90, p99, p99.9 and max of the values; empty if there are none.
 
     Unlike `percentile`, it takes Jepsen's rank, which is one above the nearest rank if the share of the count is a
-    whole number: the p99 of 99 zeros and a 500 is 500, and not 0. Released verdicts have these values.
+    whole number: the p99 of 99 zeros and a 500 is 500, and not 0.
     """
     if not values:
         return {}

@@ -5,21 +5,20 @@ from collections.abc import Sequence
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import Links
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.measure.recording import FaultRecord, old_facts
+from splitbrain.experiments.measure.recording import FaultRecord
 
 
 def hinders_clients(fault: FaultRecord, topology: Topology) -> bool:
     """Whether a fault is aimed at clients. A split is not, if it leaves some of them with all the other servers."""
     callers = {node for node in topology.clients if topology.focus in ("", topology.service_of(node))}
     callers -= set(topology.manual_clients)
-    if fault.links is None:
-        return old_facts.hinders_clients(fault, callers, topology)
+    outgoing = fault.links or ()
     hit, servers = set(fault.nodes), set(topology.servers)
     if callers & hit:
-        ends = {node for sources, targets in fault.links for node in (*sources, *targets)}
+        ends = {node for sources, targets in outgoing for node in (*sources, *targets)}
         return not fault.traits.splits_network or callers <= hit or not servers <= ends
-    incoming = [(targets, sources) for sources, targets in fault.links]
-    return any(_singles_out(callers, links, servers=servers, hit=hit) for links in (fault.links, incoming))
+    incoming = [(targets, sources) for sources, targets in outgoing]
+    return any(_singles_out(callers, links, servers=servers, hit=hit) for links in (outgoing, incoming))
 
 
 def _singles_out(callers: set[NodeId], links: Sequence[Links], *, servers: set[NodeId], hit: set[NodeId]) -> bool:

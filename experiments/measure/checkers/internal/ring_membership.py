@@ -112,7 +112,7 @@ def done_despite_refusal(recording: Recording, within_ns: int) -> Iterator[Viola
 def refused_as_dead(recording: Recording, until_ns: int) -> Iterator[Violation]:
     """The removals that a running server had accepted by `until_ns`, but that ended refused as if it were dead.
 
-    Runs of earlier releases have no `RemovalAccepted`, so their refusals stand.
+    In a recording without `RemovalAccepted`, all refusals stand.
     """
     orders = _last_orders(recording)
     accepted: dict[NodeId, int] = {}
@@ -139,7 +139,7 @@ def refused_as_dead(recording: Recording, until_ns: int) -> Iterator[Violation]:
 
 
 def empty_rings(recording: Recording, until_ns: int) -> Iterator[Violation]:
-    """The servers whose ring has had no member since `until_ns`; earlier releases never report that."""
+    """The servers whose ring has had no member since `until_ns`."""
     empty_ns: dict[NodeId, int] = {}
     for observed in of_kinds(recording.events, Owned):
         if isinstance(observed.event, Owned) and observed.event.members:

@@ -88,7 +88,7 @@ def calls_of(history: Sequence[Operation]) -> Traffic:
 
 
 def policy_in(leads: Any) -> Policy:
-    """The policy in a broker's answer to `leads`. Release 0.3.0 returned only the leaders, and removed nothing."""
+    """The policy in a broker's answer to `leads`. A broker that answers only with the leaders removes nothing."""
     return Policy(*leads[1]) if isinstance(leads[0], tuple) else Policy()
 
 

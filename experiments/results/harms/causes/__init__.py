@@ -14,7 +14,6 @@ calls.py            which services a workload needs
 conditions.py       which nodes were down, starting, stalled or cut off
   links.py          silent and lossy links
   starts.py         servers that were still starting
-  old_actions.py    what faults did to disks, in the runs of earlier releases
 states.py           what a service lacked at each time
   leaders.py        a leader
   quorums.py        enough servers that reach each other, if it has no leader

@@ -9,7 +9,6 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.events import ProcessExited, ProcessRestarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.state.consistency import Level
-from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.fault_description import TimedAction
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.experiments.define.plan import Plan
@@ -133,15 +132,13 @@ def _conditions_of_faults(plan: Plan, recording: Recording) -> Iterator[tuple[Sp
     for server, span in starts_of(plan, recording):
         yield span, Condition(starting=frozenset({server}))
     for fault in recording.faults:
-        yield from _stalls(plan, recording, fault)
+        yield from _stalls(recording, fault)
 
 
-def _stalls(plan: Plan, recording: Recording, fault: FaultRecord) -> Iterator[tuple[Span, Condition]]:
+def _stalls(recording: Recording, fault: FaultRecord) -> Iterator[tuple[Span, Condition]]:
     """The disks that a fault kept from finishing any write."""
-    from splitbrain.experiments.results.harms.causes.old_actions import disk_actions  # lazy: only for faults
-
     end_ns = max(fault.injected_ns, recording.fault_end_ns(fault))
-    actions = disk_actions(fault, every_step(plan.chaos)) if fault.actions is None else fault.actions
+    actions = fault.actions or ()
     for timed in fault.disk_actions or [TimedAction(action, fault.injected_ns, end_ns) for action in actions]:
         begin_ns = max(fault.injected_ns, timed.begin_ns)  # on Ray, an impairment takes a while to reach the hosts
         action, span = timed.action, Span(begin_ns, max(begin_ns, timed.end_ns))

@@ -4,11 +4,10 @@ A link is *silent*, and counts as a cut, if it loses nearly all messages, is in 
 delays messages for longer than anyone waits. A *trouble* is the record of what one fault did to some links.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import combinations, groupby, product
+from collections.abc import Iterator, Sequence
+from itertools import groupby, product
 from typing import NamedTuple
 
-from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.link_fault import LinkFault
@@ -138,38 +137,22 @@ def _troubles(plan: Plan, recording: Recording) -> Iterator[tuple[Span, LinkTrou
     """What each fault did to links, and when."""
     for fault in recording.faults:
         whole = Span(fault.injected_ns, recording.fault_end_ns(fault))
-        for trouble in fault.troubles or troubles_of(_planned_rules(plan, fault, recording.topology), *whole):
+        for trouble in fault.troubles or troubles_of(_planned_rules(plan, fault), *whole):
             begin_ns = max(whole.begin_ns, trouble.begin_ns)  # on Ray, a rule takes a while to reach the hosts
             if begin_ns < trouble.end_ns:
                 yield Span(begin_ns, trouble.end_ns), trouble
 
 
-def _planned_rules(plan: Plan, fault: FaultRecord, topology: Topology) -> list[LinkRule]:
-    """The rules of a built-in fault whose heal did not record them, as in the runs of earlier releases."""
-    if fault.traits.splits_network or fault.traits.mutes_nodes:
-        links = _cut_links(fault, topology)
-        return [LinkRule(sources=tuple(sources), targets=tuple(targets), drop=True) for sources, targets in links]
-    if not fault.links or fault.fault not in FAULTS:
+def _planned_rules(plan: Plan, fault: FaultRecord) -> list[LinkRule]:
+    """The rules of a built-in fault, for when no heal has recorded them."""
+    if not fault.links:
         return []
-    # The oldest runs have no keys of steps. Their fault is known only if the schedule has one step of its kind.
-    steps = [step for step in every_step(plan.chaos) if step.fault == fault.fault and fault.key in ("", step.key)]
+    if fault.traits.splits_network or fault.traits.mutes_nodes:
+        return [LinkRule(sources=tuple(sources), targets=tuple(targets), drop=True) for sources, targets in fault.links]
+    if not fault.key or fault.fault not in FAULTS:
+        return []
+    steps = [step for step in every_step(plan.chaos) if (step.fault, step.key) == (fault.fault, fault.key)]
     planned = fault_of(steps[0]) if len(steps) == 1 else None
     if isinstance(planned, LinkFault):
         return [planned.rule(sources, targets) for sources, targets in fault.links]
     return []
-
-
-def _cut_links(fault: FaultRecord, topology: Topology) -> Iterable[tuple[Iterable[NodeId], Iterable[NodeId]]]:
-    """The links that a fault cuts. Earlier releases recorded only its sides, or the nodes that it hit."""
-    if fault.links is not None:
-        return fault.links
-    everyone = range(len(topology.regions))
-    if fault.sides:
-        sides = []
-        for names in fault.sides.groups:
-            sides.append([node for node in everyone if topology.name(node) in names])
-        return combinations(sides, 2)
-    if fault.traits.mutes_nodes:
-        return [(fault.nodes, everyone)]
-    others = set(everyone).difference(fault.nodes)
-    return [] if others.isdisjoint(topology.servers) else [(fault.nodes, others)]

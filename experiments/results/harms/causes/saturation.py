@@ -52,7 +52,7 @@ def _spans_by_server(recording: Recording) -> dict[NodeId, list[Span]]:
 def _busy_spans(recording: Recording) -> Iterator[tuple[NodeId, Span]]:
     """Each time in which an event shows that a server was busy.
 
-    `ServerLoad` covers a second on Ray, and a whole phase on the simulator. Earlier releases have no `Saturated`.
+    `ServerLoad` covers a second on Ray, and a whole phase on the simulator. A recording may lack `Saturated`.
     """
     reported_ns: dict[NodeId, int] = defaultdict(int)
     for observed in of_kinds(recording.events, Saturated, ServerLoad, Worked):

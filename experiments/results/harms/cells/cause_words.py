@@ -52,7 +52,7 @@ def _retry_text(cause: Cause, plan: Plan | None) -> str:
     after_ns = set()
     for caller in callers:
         retry, timeout_ns = caller.settings.get("retry"), caller.settings.get("timeout_ns")
-        # Earlier releases stored a cause's timeout to 0.1 ms.
+        # A stored cause may have its timeout only to 0.1 ms.
         has_same_timeout = isinstance(timeout_ns, int) and round(timeout_ns / 1e6, 1) == round(cause.timeout_ms or 0, 1)
         if has_same_timeout and isinstance(retry, dict) and retry.get("attempts", 1) > 1 and "after_ns" in retry:
             after_ns.add(retry["after_ns"])

@@ -41,7 +41,7 @@ def has_lost_records(run: Run) -> bool:
 
 
 def counts_lost_records(run: Run) -> bool:
-    """False if a run did not record its log's events, or its release left the count out."""
+    """False if a run did not record its log's events, or its harms leave the count out."""
     plan, summary = run
     if has_lost_records(run):
         return True

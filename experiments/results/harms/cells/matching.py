@@ -156,7 +156,7 @@ def _keys_of(record: StepRecord, run: Run) -> set[str]:
 
 
 def _step_of(record: StepRecord, steps: Sequence[Step]) -> InjectedStep:
-    """The step at a record's place in the schedule, such as `2.0`. The records of earlier releases have no place."""
+    """The step at a record's place in the schedule, such as `2.0`. A record may have no place."""
     key, label = "", ""
     indexes = [int(index) for index in record.place.split(".") if index]
     for index in indexes:

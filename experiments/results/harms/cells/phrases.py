@@ -130,7 +130,7 @@ def _verb(harm: Harm) -> str:
 
 
 def _latencies_text(harm: Harm) -> str:
-    """`mean 180 ms, at most 360 ms`. Runs of earlier releases stored no mean, and have the median."""
+    """`mean 180 ms, at most 360 ms`. A harm without a mean has its median there."""
     typical = time_text(harm.mean_wait_ms or harm.wait_ms or 0)
     longest = time_text(harm.longest_wait_ms or 0)
     if typical == longest:

@@ -91,7 +91,7 @@ def _mask_of(users: UserSet) -> Mask:
 class Planned(NamedTuple):
     """Where a fault stands in the schedule."""
 
-    key: str  # the key of its step; empty in the runs of earlier releases
+    key: str  # the key of its step; empty if that was not recorded
     at_ns: int  # when the schedule wanted it; it may have begun later
     unused: bool = False  # stored files have a value here
     is_command: bool = False  # an operator's command, which is momentary unless a heal undoes it

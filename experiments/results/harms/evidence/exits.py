@@ -72,7 +72,7 @@ def first_start_losses(recording: Recording, facts: Facts) -> Iterator[FirstStar
         assert isinstance(seen.event, FirstFilesLost)
         _, row = _step_before(facts, power_cut_ns(recording, seen.node, seen.time_ns))
         log = _next_failure_log(recording, seen.node, seen.time_ns)
-        # The runs of earlier releases have no paths, but only the finished text.
+        # An event without paths has only the finished text.
         files = _named_files(seen.event.paths, log) or seen.event.files
         yield FirstStartLoss(server=recording.topology.name(seen.node), files=files, row=row)
 

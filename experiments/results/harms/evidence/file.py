@@ -22,7 +22,7 @@ _COLUMN = np.dtype("<i8")
 class _File(msgspec.Struct, frozen=True):
     version: int
     facts: Facts
-    requests: bytes = msgspec.field(name="rows")  # its key in the files of all releases
+    requests: bytes = msgspec.field(name="rows")  # its key in the file
 
 
 def write_evidence(folder: Path, evidence: Evidence) -> None:

@@ -14,11 +14,11 @@ from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.short_names import short_names
-from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
@@ -62,10 +62,10 @@ def outcome_of(group: Row) -> Child:
 
 
 def _outcome(stored: Sequence[StoredRun]) -> Child:
-    # The harms of an earlier release's run take reading its whole history.
-    if not all(run.summary and run.summary.impact for run in stored):
+    # Harms that a run did not store take reading its whole history.
+    if not all(run.stored_summary and run.stored_summary.impact for run in stored):
         return NO_OUTCOME
-    runs = against_calm(runs_with_summaries(map(with_users, stored)))
+    runs = against_calm(runs_with_summaries(stored))
     return [*_verdict(stored), *(h("p", text) for text in _on_harms(runs) if text)] or NO_OUTCOME
 
 

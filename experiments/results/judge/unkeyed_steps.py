@@ -1,4 +1,4 @@
-"""Builds the step records of a run by an earlier release, whose events name faults but no steps."""
+"""Builds the step records of a recording whose events name faults, but lack the keys of their steps."""
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording
@@ -8,7 +8,7 @@ from splitbrain.experiments.results.judge.unreached_steps import why_unreached
 from splitbrain.experiments.results.store.summary import StepRecord
 
 
-def released_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
+def unkeyed_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
     """A record for each skip, and for each step whose fault no event names."""
     steps = expanded_steps(plan)
     optional_faults = {expanded.step.name for expanded in steps if _may_fall_short(expanded)}

@@ -1,6 +1,6 @@
-"""Reconstructs `classes.json` for a run of a release that did not write it, without running the user's code.
+"""Describes the user's classes for a run that lacks `classes.json`, without running the user's code.
 
-It parses the run's copy of the user's files or, if the release kept none, the files that the plan names. Whatever the
+It parses the run's copy of the user's files or, if it has none, the files that the plan names. Whatever the
 source does not reveal is inferred from the plan's settings and the recorded events.
 """
 

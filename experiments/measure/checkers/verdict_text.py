@@ -1,11 +1,10 @@
 """Recovers violations from the sentences and evidence of a verdict that has none.
 
-Such verdicts come from runs of releases up to 0.9 and from users' checkers. No other module parses a checker's
-sentences. The patterns describe what those releases wrote, so they don't follow changes of wording.
+A user's checker may give such a verdict, and a stored run may have one. No other module parses a checker's sentences.
+The patterns must match the sentences that runs have stored, so they don't follow changes of wording.
 """
 
 import re
-from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -17,89 +16,6 @@ Select = Callable[..., Sequence[tuple[int, Operation]]]
 """(SQL condition on a history, its parameters) -> (index, operation) for each matching operation."""
 
 MS = 1_000_000  # ns
-
-INDEX = re.compile(r"\bindex (\d+)")
-KEY = re.compile(r"^(\S+): |\bkey (\S+?)[,;: ]|\b(?:of|to) (\S+?)(?=,| by\b| is\b| any\b)")
-PROCESS = re.compile(r"\bprocess (\d+)|\bc\d+/(\d+)\b")
-TERM = re.compile(r"\b(?:leader of|elected in|led in|replaced by \S+ in) term (\d+)")
-COMMAND = re.compile(r"\bcommand (\d+)/(\d+)")
-PLACE = re.compile(r"\boperation (\d+) \([^()]*? by (?:process |[^\s/]+/)(\d+)\b(?!\), never)")
-"""An operation and its process, but not the enqueue of a lost value: a story must not end there."""
-MESSAGE = re.compile(r"\bmessage (\d+)")
-ELECTION = re.compile(r"\belect|\bvot(?:e|es|ed)\b|Vote\(|\bbecame leader\b")
-VOTE_TERM = re.compile(r"Vote\(term=(\d+)")  # of the message whose handler violated an invariant
-TRANSACTION = re.compile(r"\btxn (\d+)")
-SPAN = re.compile(r"\b(\d+\.\d+)(?:-|\.\.)[\d.]* (m?s)\b")  # an operation's interval; captures its start
-
-
-class Mentions(NamedTuple):
-    """Everything that a reason mentions."""
-
-    indices: frozenset[int]  # of entries
-    terms: frozenset[int]  # terms whose leaders are mentioned
-    keys: frozenset[str]  # may include words that are not keys
-    processes: frozenset[int]
-    commands: frozenset[tuple[int, int]]  # (process, serial)
-    starts_ns: tuple[tuple[int, int], ...]  # (start of an operation, largest rounding error)
-    places: frozenset[tuple[int, int]] = frozenset()  # (an operation's index in the history, its process)
-    transactions: frozenset[int] = frozenset()  # their indexes in the history
-    message: int | None = None  # the first message that it mentions
-    elections: frozenset[int] | None = None  # terms of elections; None if the reason is not about elections
-
-    def names(self, operation: Operation, serial: int, place: int | None = None) -> bool:
-        """Whether the reason mentions this operation.
-
-        Args:
-            serial: its number within its process, from 1.
-            place: its index in the history, from 0.
-        """
-        if (operation.process, serial) in self.commands or (place, operation.process) in self.places:
-            return True
-        if operation.function == "txn" and place in self.transactions:
-            return True
-        began_then = any(abs(operation.invoke_ns - time_ns) <= off_ns for time_ns, off_ns in self.starts_ns)
-        return began_then and operation.process in self.processes
-
-
-def mentions(reason: str) -> Mentions:
-    """Parse a checker's reason."""
-    commands = frozenset((int(process), int(serial)) for process, serial in COMMAND.findall(reason))
-    processes = {int(process or other) for process, other in PROCESS.findall(reason)}
-    terms, message = frozenset(map(int, TERM.findall(reason))), MESSAGE.search(reason)
-    return Mentions(
-        indices=frozenset(map(int, INDEX.findall(reason))),
-        terms=terms,
-        keys=frozenset(key for groups in KEY.findall(reason) for key in groups if key),
-        processes=frozenset(processes | {process for process, _ in commands}),
-        commands=commands,
-        starts_ns=tuple(_start(began, 1e6 if unit == "ms" else 1e9) for began, unit in SPAN.findall(reason)),
-        places=frozenset((int(index), int(process)) for index, process in PLACE.findall(reason)),
-        transactions=frozenset(map(int, TRANSACTION.findall(reason))),
-        message=int(message[1]) if message else None,
-        elections=terms.union(map(int, VOTE_TERM.findall(reason))) if ELECTION.search(reason) else None,
-    )
-
-
-def _start(began: str, unit_ns: float) -> tuple[int, int]:
-    return round(float(began) * unit_ns), round(0.51 * unit_ns / 10 ** len(began.partition(".")[2]))
-
-
-def violation_in(reason: str, history: Sequence[Operation]) -> Violation:
-    """All that a reason mentions, as one violation."""
-    named, serials, indexes = mentions(reason), Counter[int](), []
-    for index, operation in enumerate(history):
-        serials[operation.process] += 1
-        if named.names(operation, serials[operation.process], index):
-            indexes.append(index)
-    return Violation.of(
-        history,
-        *indexes,
-        text=reason,
-        keys=sorted(named.keys),
-        values=() if named.message is None else (named.message,),
-        terms=sorted(named.terms.union(named.elections or ())),
-        log_indexes=sorted(named.indices),
-    )
 
 
 def properties_in(reason: str) -> list[str]:
@@ -125,8 +41,8 @@ def services_in(evidence: Mapping[str, Any]) -> list[str]:
 
 NAMED = re.compile(r"\boperation (\d+) \(([a-z][\w-]*)[^()]*? by (?:process |[^\s/]+/)(\d+)(?:, (\d+\.\d+)-)?")
 """How checkers name an operation: "operation 17 (put by c1/4, 123.4-130.1 ms)", the time being optional."""
-BY_PLACE = re.compile(r"\b([a-z][\w-]*) (\d+) of process (\d+)\b")  # in older stored runs: "read 17 of process 4"
-BY_TIME = re.compile(r"/(\d+) \(([a-z][\w-]*), (\d+\.\d)\.\.")  # in older stored runs: "c1/4 (put, 123.4..130.1 ms)"
+BY_PLACE = re.compile(r"\b([a-z][\w-]*) (\d+) of process (\d+)\b")  # "read 17 of process 4"
+BY_TIME = re.compile(r"/(\d+) \(([a-z][\w-]*), (\d+\.\d)\.\.")  # "c1/4 (put, 123.4..130.1 ms)"
 
 
 class Case(NamedTuple):

@@ -1,0 +1,29 @@
+"""Upgrades a stored run to today's format as it is read. That happens in memory: stored files are never rewritten.
+
+Only the functions that read a run import this package. Each file lists what the older formats of one part lack:
+
+summary.py    completes the summary; `results/opening.py` calls it when the summary is first used
+recording.py  completes the faults and the facts that checkers read; `store/recorded.py` calls it
+classes.py    describes the user's classes if `classes.json` is missing; `store/user_classes.py` calls it
+
+`summary.py` measures, so it lies above `overview`. The others lie beside `store`. They are imported only if a run needs
+them, which the functions here decide.
+"""
+
+from typing import TYPE_CHECKING
+
+from splitbrain.experiments.define.revision import REVISION
+from splitbrain.experiments.results.store.origin import ENGINE
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.results.store import StoredRun, Summary
+
+
+def is_summary_current(summary: Summary) -> bool:
+    """Whether a summary needs no upgrade. Every older format has outdated harms, or none."""
+    return summary.effects is not None and summary.impact is not None and not summary.impact.is_outdated
+
+
+def is_recording_current(run: StoredRun) -> bool:
+    """Whether a run's recording needs no upgrade."""
+    return run.plan.revision == REVISION and run.origin.engine == ENGINE

@@ -1,0 +1,135 @@
+"""Upgrades a run's summary. An older format may lack any of these parts:
+
+effects.users      and the downtimes among the metrics. They are measured from the history.
+effects.steps      The steps that fell short are found from the skips among the events.
+effects.commands   Their outcomes are found from the events, and so are their bars in the timeline.
+impact             It may also follow older rules. The harms are measured from the evidence, and kept in the cache.
+
+A run that failed or was cut off may lack the same parts, and gets them in the same way.
+"""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.define.plan.fault_traits import gives_commands
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.impact.runs import with_checks_and_doubles
+from splitbrain.experiments.results.overview.readings import DOWNTIME
+from splitbrain.experiments.results.store import StoredRun, StoreError, Summary
+from splitbrain.experiments.results.store.derived import remembered
+from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.recorded import recording_of
+from splitbrain.experiments.results.store.summary import Effects
+
+if TYPE_CHECKING:  # it imports numpy
+    from splitbrain.experiments.measure.users.table import Table
+
+
+def upgraded_summary(run: StoredRun) -> Summary | None:
+    """A run's summary in today's format, except for the parts that need a file which can't be read.
+
+    Each step leaves a summary as it is if that has the part already.
+    """
+    if (summary := run.summary) is None:
+        return None
+    for complete in (_with_table, _with_steps, _with_commands, _with_harms):
+        with suppress(StoreError):
+            summary = complete(run, summary)
+            run = replace(run, summary=summary)
+    return summary
+
+
+def _with_table(run: StoredRun, summary: Summary) -> Summary:
+    """The summary with `users` in its effects, and with the downtimes among its metrics."""
+    if summary.users and (DOWNTIME in summary.metrics or not summary.users.pools):
+        return summary
+    from splitbrain.experiments.results.overview.users import users_of  # lazy: few runs need them
+    from splitbrain.experiments.results.store.users import load_table
+
+    table = load_table(run)
+    effects = replace(summary.effects or Effects(), users=users_of(table))
+    return replace(summary, effects=effects, metrics=_with_downtimes(summary.metrics, table))
+
+
+def _with_downtimes(stored_metrics: Mapping[str, float], table: Table) -> dict[str, float]:
+    """The metrics with the downtimes that they lack: of all users, by region, and by workload if there are several."""
+    groups = table.groups()
+    has_several_workloads = len({group.workload for group in groups}) > 1
+    selections: set[tuple[str | None, str | None]] = set()  # a region and a workload; None selects all
+    for group in groups:
+        selections |= {(None, None), (group.region, None)}
+        if has_several_workloads:
+            selections |= {(None, group.workload), (group.region, group.workload)}
+    metrics = dict(stored_metrics)
+    for region, workload in sorted(selections, key=str):
+        name = MetricName(DOWNTIME).with_labels(region=region, workload=workload)
+        if str(name) in metrics:
+            continue
+        selected = table.groups(region, workload)
+        downtime_ms = table.downtime_ms(selected)
+        if downtime_ms is not None:
+            metrics[str(name)] = downtime_ms
+            if table.is_lower_bound(selected):
+                metrics[str(name._replace(metric="downtime_is_bound"))] = 1
+    return metrics
+
+
+def _with_steps(run: StoredRun, summary: Summary) -> Summary:
+    """The summary with a record of each step that was skipped."""
+    effects = summary.effects
+    if effects is None or effects.steps is not None or not run.plan.chaos:
+        return summary
+    if effects.injected and not effects.remarks:  # each skipped step left a remark, so most runs need not be read
+        return summary
+    from splitbrain.experiments.results.judge.unkeyed_steps import unkeyed_records  # lazy: few runs need it
+
+    return replace(summary, effects=replace(effects, steps=unkeyed_records(run.plan, recording_of(run))))
+
+
+def _with_commands(run: StoredRun, summary: Summary) -> Summary:
+    """The summary with the outcomes of the operator's commands, and with their titles and bars in its timeline."""
+    effects = summary.effects
+    if effects is None or effects.commands is not None or not run.plan.chaos:
+        return summary
+    if not gives_commands(run.plan):
+        return summary
+    from splitbrain.experiments.measure.recording.fault_hits import hits  # lazy: few runs need them
+    from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+    from splitbrain.experiments.results.overview.command_records import command_records
+    from splitbrain.experiments.results.overview.fault_bars import with_faults
+
+    recording = recording_of(run)
+    effects = replace(effects, commands=command_records(run.plan, recording))
+    if effects.timeline is not None:
+        measured = before_final_wait(recording)
+        effects = replace(effects, timeline=with_faults(effects.timeline, measured, list(hits(measured))))
+    return replace(summary, effects=effects)
+
+
+def _with_harms(run: StoredRun, summary: Summary) -> Summary:
+    """The summary with its harms by today's rules."""
+    if summary.impact and not summary.impact.is_outdated:
+        return summary
+    impact = remembered([run.path], "harms", Impact | None, partial(_measured_impact, run, summary.metrics))
+    if impact is None:
+        return summary
+    return with_checks_and_doubles(replace(summary, impact=impact))
+
+
+def _measured_impact(run: StoredRun, metrics: Mapping[str, float]) -> Impact | None:
+    """None if the run can't be read."""
+    from splitbrain.experiments.results.harms.losses.lacking import with_differing_reads  # lazy: they import numpy
+    from splitbrain.experiments.results.impact.run_impact import impact_of
+
+    if (evidence := stored_evidence(run.path)) is None:
+        return None
+    impact = impact_of(run.plan, evidence)
+    if run.plan.final is not None:  # the evidence does not show how the final reads differ
+        with suppress(StoreError):
+            return with_differing_reads(impact, run.plan, recording_of(run), metrics)
+    return impact
