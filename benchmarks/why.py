@@ -17,7 +17,8 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG
-from splitbrain.experiments.results.store import StoredRun, find_run
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.tools.debug.diagnosis.why import Diagnosis, why
 from splitbrain.experiments.tools.learn.claims.traced import hidden_cause

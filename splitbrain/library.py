@@ -79,7 +79,7 @@ def _run_all(wanted: RunRequest, changes: Changes, store: Path, address: str | N
     from splitbrain.cluster.fabric import FabricError, unwatched
     from splitbrain.experiments.define.spec import InvalidFile
     from splitbrain.experiments.results.judge.group import judgement_of
-    from splitbrain.experiments.results.store import open_run
+    from splitbrain.experiments.results.opening import open_run
     from splitbrain.experiments.results.store.folder import trusted
     from splitbrain.experiments.run.batch import Batch, run_batch
     from splitbrain.experiments.run.beginning import begin_group, is_table
@@ -191,7 +191,8 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
 
     Raises: StoreError if there is no such run, or it can't be read.
     """
-    from splitbrain.experiments.results.store import StoreError, find_run
+    from splitbrain.experiments.results.opening import find_run
+    from splitbrain.experiments.results.store import StoreError
     from splitbrain.experiments.results.store.folder import trusted
 
     with UserImports():
@@ -205,7 +206,8 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
 
 
 def _names_runs(store: Path, name: str) -> bool:
-    from splitbrain.experiments.results.store import StoreError, find_runs
+    from splitbrain.experiments.results.opening import find_runs
+    from splitbrain.experiments.results.store import StoreError
 
     try:
         return bool(find_runs(store, name))
@@ -248,7 +250,8 @@ def load_runs(
         BadRequest: a filter is wrong, or no run matches.
         StoreError: a name matches nothing or is ambiguous, or a run can't be read.
     """
-    from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
+    from splitbrain.experiments.results.opening import select_runs
+    from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
 
     given = [*_as_list(name), *_as_list(names)]
     if name is not None and not given:
@@ -295,7 +298,7 @@ def _selection(parts: Sequence[Runs]) -> Runs:
 
 def _load_named(name: str, store: Path) -> Runs:
     from splitbrain.experiments.results.judge.group import judgement_of
-    from splitbrain.experiments.results.store import find_runs
+    from splitbrain.experiments.results.opening import find_runs
     from splitbrain.experiments.results.store.lost import lost_runs, names_group
     from splitbrain.experiments.results.store.marks import read_marks
 
@@ -309,6 +312,7 @@ def _load_named(name: str, store: Path) -> Runs:
         kept = complete if is_whole else found  # a resumed group still holds the unfinished runs that it has repeated
         groups = list(dict.fromkeys(stored.origin.group for stored in kept))
         kept.sort(key=lambda stored: (groups.index(stored.origin.group), stored.plan.place))
-        judged = judgement_of(((stored.plan, stored.summary) for stored in kept if stored.summary), is_whole=is_whole)
+        ended = [(stored.plan, stored.stored_summary) for stored in kept if stored.stored_summary]
+        judged = judgement_of(ended, is_whole=is_whole)
         group = name if name in read_marks(first.path).tags else first.origin.group
         return Runs(list(map(Run, kept)), group, judged.ok, tuple(judged.expected), tuple(judged.claims))

@@ -19,7 +19,7 @@ from splitbrain.cluster.sim.pending import Pending, StepResult
 from splitbrain.cluster.sim.simulation import Phase
 from splitbrain.experiments.define.spec.quantities import duration_ns
 from splitbrain.experiments.define.spec.setting_text import duration_text
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.folder import trusted
 from splitbrain.experiments.results.store.user_code import kept_code
 from splitbrain.experiments.run.execute import execute, new_group

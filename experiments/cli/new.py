@@ -139,7 +139,8 @@ def _copy_of(experiment: str, path: Path) -> dict[Path, str]:
 
 def _of_run(name: str, path: Path, store: Path, *, force: bool, trust: bool) -> Answer:
     """Write the file of a stored run. Raises BadRequest, StoreError."""
-    from splitbrain.experiments.results.store import StoreError, find_run  # lazy: only for a run
+    from splitbrain.experiments.results.opening import find_run  # lazy: only for a run
+    from splitbrain.experiments.results.store import StoreError
     from splitbrain.experiments.results.store.errors import DamagedRun
 
     try:

@@ -5,7 +5,7 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.marks import note as mark
 from splitbrain.experiments.results.store.marks import read_marks
 from splitbrain.experiments.views.terminal.output import Answer, answering, store_option

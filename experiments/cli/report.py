@@ -21,7 +21,8 @@ from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned, with_sort
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
-from splitbrain.experiments.results.store import StoredRun, find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
 from splitbrain.experiments.results.store.lost import lacks_others, lost_runs
 from splitbrain.experiments.results.store.source import opened

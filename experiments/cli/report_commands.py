@@ -5,8 +5,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from splitbrain.experiments.compare.sides.tagged import has_tag
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
+from splitbrain.experiments.results.opening import find_runs, select_runs
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
 from splitbrain.experiments.results.store.lost import lacks_others
 from splitbrain.experiments.results.store.naming import steps_back
 from splitbrain.experiments.views.terminal.group_view import store_option_of

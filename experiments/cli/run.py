@@ -314,7 +314,7 @@ def _interruptible() -> contextlib.AbstractContextManager[None]:
 def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = False) -> Answer:
     """The answer about the runs of one command."""
     if len(finished) > 1:
-        from splitbrain.experiments.results.completed import measured_together  # lazy: a single run needs none
+        from splitbrain.experiments.results.calm_runs import measured_together  # lazy: a single run needs none
 
         finished = measured_together(finished)
     is_complete = len(finished) == total and not any(map(ends_batch, finished))

@@ -20,7 +20,7 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import KEY_METRICS, METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in, shortage_metrics
-from splitbrain.experiments.results.completed import measured_together
+from splitbrain.experiments.results.calm_runs import measured_together
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.results.overview.broken import untested_in

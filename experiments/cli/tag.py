@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.marks import tag as mark
 from splitbrain.experiments.views.terminal.output import Answer, answering, plain_table, store_option

@@ -23,7 +23,8 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.connected import by_connected_services
 from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
 from splitbrain.experiments.results.judge.judge import Judged, named_checkers
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_run
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.description import is_run_folder
 from splitbrain.experiments.results.store.recorded import recording_of
 from splitbrain.experiments.results.store.summary import untested_line

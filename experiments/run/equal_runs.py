@@ -17,7 +17,8 @@ from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.repeatable import is_repeatable
 from splitbrain.experiments.define.plan.user_classes import has_user_code
-from splitbrain.experiments.results.store import StoredRun, StoreError, Summary, create, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError, Summary, create
 from splitbrain.experiments.results.store.folder import summary_of_copy
 from splitbrain.experiments.results.store.groups import sweep_of
 from splitbrain.experiments.results.store.index import Entry, entries, run_key

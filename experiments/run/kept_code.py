@@ -9,7 +9,8 @@ import msgspec
 
 from splitbrain.cluster.user_class import Source, announcing, text_in
 from splitbrain.experiments.define.spec.catalogue import experiment_file
-from splitbrain.experiments.results.store import StoreError, find_run
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.user_code import CODE, OwnCode, kept_code

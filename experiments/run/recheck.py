@@ -20,13 +20,13 @@ INEXACT = "the record alone gives another one, and the run's release did not des
 def recheck(stored: StoredRun, recording: Recording) -> Judged:
     """The verdicts, metrics and expectations of a stored run, from its recording."""
     plan = stored.plan
-    too_small = stored.summary is not None and stored.summary.too_small
+    too_small = stored.stored_summary is not None and stored.stored_summary.too_small
     judge = partial(judge_run, plan, recording, too_small=too_small, impact_of=partial(impact_in, plan, recording))
     judged = judge()
     if disputed := dict(_disputed(stored, recording, judged)):
         judged = judge(known=judged.verdicts | disputed)
         judged = with_stored(judged, disputed, INEXACT, recording)
-    if stored.summary is not None and (verdict := stored.summary.verdicts.get(PRIVATE_STATE)) is not None:
+    if stored.stored_summary is not None and (verdict := stored.stored_summary.verdicts.get(PRIVATE_STATE)) is not None:
         judged = with_verdicts(judged, {PRIVATE_STATE: verdict})  # the recording has nothing on it
     if not plan.crash_points or why_no_crash_points(plan) is not None or stored.state != "complete":
         return judged
@@ -40,9 +40,9 @@ def recheck(stored: StoredRun, recording: Recording) -> Judged:
 
 def new_violations(stored: StoredRun, judged: Judged) -> Iterator[str]:
     """A note for each check that has become invalid in a run without checksums, where damage may go unnoticed."""
-    if stored.origin.checksums or stored.summary is None:
+    if stored.origin.checksums or stored.stored_summary is None:
         return
-    for name, verdict in stored.summary.verdicts.items():
+    for name, verdict in stored.stored_summary.verdicts.items():
         if verdict.valid is True and judged.verdicts.get(name, verdict).valid is False:
             yield (
                 f"{name} passed when the run ended: the checker has changed since, or the run is damaged; "
@@ -53,10 +53,10 @@ def new_violations(stored: StoredRun, judged: Judged) -> Iterator[str]:
 def _disputed(stored: StoredRun, recording: Recording, judged: Judged) -> Iterator[tuple[str, Verdict]]:
     """The stored verdicts that differ from the new ones, if missing facts on the run's classes may explain that."""
     plan = stored.plan
-    if not isinstance(plan, StoredPlan) or plan.classes.is_exact or stored.summary is None:
+    if not isinstance(plan, StoredPlan) or plan.classes.is_exact or stored.stored_summary is None:
         return
     planned = {name: options.get("within") for name, options in plan.check_options.items()}
-    for name, verdict in stored.summary.verdicts.items():
+    for name, verdict in stored.stored_summary.verdicts.items():
         is_unchecked = name.partition(" of ")[0] == "invariants" and not recording.looked  # the run did not check them
         is_same_question = recording.within_ns.get(name) == planned.get(name)
         if judged.verdicts.get(name, verdict).valid != verdict.valid and is_same_question and not is_unchecked:

@@ -31,7 +31,8 @@ from splitbrain.experiments.define.spec.models import MAX_REPEATS
 from splitbrain.experiments.define.spec.problem import dotted_path
 from splitbrain.experiments.define.spec.relative_paths import locate
 from splitbrain.experiments.define.spec.warning_table import Warn
-from splitbrain.experiments.results.store import StoreError, checksums, find_run, open_run
+from splitbrain.experiments.results.opening import find_run, open_run
+from splitbrain.experiments.results.store import StoreError, checksums
 from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.folder import EXPERIMENT
@@ -276,7 +277,7 @@ def _stored_digest(path: Path) -> str | None:
     if path.name == PLAN:
         with suppress(StoreError):
             run = open_run(path.parent)
-            return run.summary.digest if run.summary and run.state == "complete" else None
+            return run.stored_summary.digest if run.stored_summary and run.state == "complete" else None
     return None
 
 

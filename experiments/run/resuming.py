@@ -7,7 +7,8 @@ from pathlib import Path
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.programs import with_clock
 from splitbrain.experiments.define.revision import REVISION
-from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.groups import ID, has_finished, sweep_of
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.input_files import Snapshot

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.programs import with_clock
-from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.index import entries
 
 

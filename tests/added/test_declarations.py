@@ -12,7 +12,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.define.plan.repeatable import is_repeatable
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
 from splitbrain.experiments.define.spec.fitted import why_left_out
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of

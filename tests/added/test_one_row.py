@@ -16,7 +16,6 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.measure.checkers import CHECKERS
-from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.workloads import WORKLOADS
 
@@ -101,8 +100,3 @@ def test_a_checker_that_can_say_nothing_of_a_system_is_told_of(line: str, tmp_pa
     file.write_text(f"{{name: silent, cluster: {{nodes: 3}}, system: tally, workload: counting, duration: 1s, {line}}}")
     said = called("validate", file)
     assert "membership can't check tally, which reports no HealthChanged" in said.out + said.err
-
-
-def test_a_program_of_the_first_release_may_add_a_plain_function(tmp_path: Path, monkeypatch: Any) -> None:
-    monkeypatch.setitem(CHECKERS, "mine", lambda run: Verdict(valid=True, checked=len(run.history)))
-    assert run_of(tmp_path, check=["mine"]).verdicts["mine"].checked > 0

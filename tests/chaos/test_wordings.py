@@ -30,7 +30,7 @@ VIEWS = (
     *("cli", "compare", "results/harms", "results/meters", "results/overview", "tools/debug/debugger", "tools/ui"),
     *("tools/search/counterexample/fault_words.py", "measure/recording/fault_details.py", "views"),
 )
-EXEMPT = ("results/harms/causes/old_actions.py",)  # it reads the runs of earlier releases
+EXEMPT = ("results/upgrade/recording.py",)  # it completes the records that have only the names of faults
 ALL = (0, 1, 2)
 
 
@@ -161,9 +161,7 @@ def test_a_declared_wording_is_read_from_the_record():
 )
 def test_a_users_fault_stalls_a_disk_as_a_built_in_one_does(impairments, spans_s):
     run = run_of(impairing(**impairments))
-    stalls = [
-        (span.begin_ns / SECOND, span.end_ns / SECOND, lack.stalled) for span, lack in _stalls(None, run, *run.faults)
-    ]
+    stalls = [(span.begin_ns / SECOND, span.end_ns / SECOND, lack.stalled) for span, lack in _stalls(run, *run.faults)]
     assert stalls == [(*span, {1}) for span in spans_s]
 
 
@@ -264,5 +262,5 @@ def test_a_disk_is_stalled_only_while_a_faults_moves_block_it():
         lift()
 
     run = run_of(laying(), moves=moves)
-    stalls = [(span, lack.stalled) for span, lack in _stalls(None, run, *run.faults)]
+    stalls = [(span, lack.stalled) for span, lack in _stalls(run, *run.faults)]
     assert stalls == [((1.5 * SECOND, 2.5 * SECOND), {1})]

@@ -8,7 +8,8 @@ from support.command import splitbrain, write
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.formats.writing import edn, edn_lines
-from splitbrain.experiments.results.store import create, find_run
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import create
 
 
 @pytest.fixture(scope="module")

@@ -9,9 +9,9 @@ from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare.designs import of_group
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.results import expectation_results
-from splitbrain.experiments.results.store import open_run
 from splitbrain.experiments.results.store.index import SUMMARY
 from splitbrain.experiments.views.tables.grid import grid
 

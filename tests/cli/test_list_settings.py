@@ -167,8 +167,8 @@ def test_the_screen_tells_every_value_of_every_run(store, monkeypatch, columns):
 def test_one_plan_is_read_for_all_seeds_of_a_design(tmp_path, monkeypatch):
     for number in range(6):
         make_design(tmp_path, number, DESIGNS[number % 2])
-    opened, open_run = [], listed_plans.open_run
-    monkeypatch.setattr(listed_plans, "open_run", lambda path: opened.append(path) or open_run(path))
+    opened, read_run = [], listed_plans.read_run
+    monkeypatch.setattr(listed_plans, "read_run", lambda path: opened.append(path) or read_run(path))
     assert "pre_vote=true" in splitbrain("list", "--sort", "cluster.fsync", store=tmp_path).out
     assert len(opened) == 2
 
@@ -191,7 +191,7 @@ def test_no_answers_is_the_length_that_the_cell_states_and_the_index_keeps_it(tm
     assert "no answers for all 0.9 s" in splitbrain("run", tmp_path / "stall.yaml", store=store).out
     first = splitbrain("list", store=store).out
     assert first.splitlines()[1].endswith(" 0.9 s")
-    monkeypatch.delattr(listed_plans, "open_run")
+    monkeypatch.delattr(listed_plans, "read_run")
     assert splitbrain("list", store=store).out == first
 
 

@@ -11,7 +11,7 @@ from support.stores.made_periods import cut, failed, scenarios_of
 from splitbrain.experiments.cli import cli
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.views.scenarios.alike_places import joined_places
 from splitbrain.experiments.views.scenarios.lines import fitted_lines

@@ -12,7 +12,8 @@ from support.requirements import skip_without
 from support.stores.listing import runs
 
 from splitbrain.experiments.define.spec.catalogue import names_of_experiments
-from splitbrain.experiments.results.store import create, find_run, open_run
+from splitbrain.experiments.results.opening import find_run, open_run
+from splitbrain.experiments.results.store import create
 from splitbrain.experiments.results.store.folder import AS_GIVEN
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.tools.debug.debugger.target import needs_trust

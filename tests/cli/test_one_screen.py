@@ -19,8 +19,8 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import FaultSteps, LeaderSteps, UserGroup
 from splitbrain.experiments.run.execute import Finished

@@ -10,7 +10,7 @@ import pytest
 from msgspec import structs
 from support.command import splitbrain, write
 
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.views.exporters.grafana.panels import panels_of
 from splitbrain.experiments.views.report.services import section
 

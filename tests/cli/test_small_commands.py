@@ -89,7 +89,7 @@ UNUSED_BY_A_PLAIN_RUN = (
     "splitbrain.experiments.results.impact.measure",
     "splitbrain.experiments.results.harms.causes.silences",
     "splitbrain.experiments.tools.search.hunt",
-    "splitbrain.experiments.measure.recording.old_facts",
+    "splitbrain.experiments.results.upgrade.recording",
     "splitbrain.experiments.run.plan_checks",
     "splitbrain.experiments.define.spec.earlier_workloads",
     "splitbrain.experiments.results.store.verified",

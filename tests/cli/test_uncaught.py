@@ -7,7 +7,8 @@ from support.command import splitbrain, write
 from support.histories.long import lengthened
 
 from splitbrain.experiments.measure.recording.error_replies import Uncaught, errors_replied, uncaught
-from splitbrain.experiments.results.store import find_run, load_recording
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import load_recording
 
 CODE = """
 from splitbrain.actors.service import Service

@@ -21,7 +21,7 @@ from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.store import find_group, find_run, open_run
+from splitbrain.experiments.results.opening import find_group, find_run, open_run
 from splitbrain.experiments.results.store.harms import CauseKind, Harm, Impact, Kind
 from splitbrain.experiments.run.request import Changes, load_changed
 from splitbrain.experiments.tools.debug.advice.changes import SettingChange, all_changes, declared

@@ -3,7 +3,7 @@
 import pytest
 from support.command import ROOT, splitbrain
 
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 
 
 @pytest.mark.long

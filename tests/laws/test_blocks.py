@@ -12,7 +12,7 @@ from support.laws.harm_files import draw_faulty_file, draw_further_file, draw_in
 
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.compare.designs.table import design_table
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.views.blocks.arranged import arranged
 from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.designs.blocks import harms_by_period, shown_blocks

@@ -15,7 +15,8 @@ from support.command import splitbrain, write
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.requests import Group, Requests
 from splitbrain.experiments.measure.users.table import Table
-from splitbrain.experiments.results.store import find_runs, tables
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.views.report.waits import waits_of
 
 FAULTS = [{"pause": {"nodes": ["n1", "n2"]}}, {"crash": {"nodes": "n1"}}, {"partition": {"isolate": "n2"}}]

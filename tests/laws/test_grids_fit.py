@@ -18,8 +18,8 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.define.plan.short_names import short_values
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.broken import all_broken
-from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison

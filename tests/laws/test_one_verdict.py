@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.compare.sides import pairing as sides
 from splitbrain.experiments.compare.sides.pairing import by_design
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 
 DESIGNS = (
     {"system": "raft"},

@@ -6,7 +6,7 @@ import pytest
 from support.command import splitbrain
 from support.debugging import written
 
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 
 WRITES = "function NOT IN ('read', 'get')"
 ONE_COPY = {"like": "cassandra", "n": 1}

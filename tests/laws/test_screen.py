@@ -6,8 +6,8 @@ from hypothesis import strategies as st
 
 import splitbrain
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.views.strips.timeline import strips_of
 
 FEW = settings(max_examples=max(3, settings().max_examples // 20), deadline=None)

@@ -16,7 +16,7 @@ from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.sides.pairing import by_design
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables.worst_cell import worst_cell

@@ -17,7 +17,8 @@ from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.meters.families import SERVED_FAMILY
-from splitbrain.experiments.results.store import find_group, find_runs, tables
+from splitbrain.experiments.results.opening import find_group, find_runs
+from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.users import load_table
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.views.overview.served import pool_title

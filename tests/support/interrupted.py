@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 from splitbrain.cluster.store_folders import GROUPS
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.groups import FINISHED
 
 

@@ -11,7 +11,7 @@ from support.releases import RELEASED
 
 from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.checksums import CHECKSUMS
 from splitbrain.experiments.tools.search.counterexample.finding import write_finding
 from splitbrain.experiments.tools.search.hunt.hunting import read_target

@@ -8,7 +8,8 @@ from support.command import splitbrain
 from support.interrupted import as_if_never_run
 
 from splitbrain.experiments.define.revision import REVISION
-from splitbrain.experiments.results.store import find_runs, inputs, open_run
+from splitbrain.experiments.results.opening import find_runs, open_run
+from splitbrain.experiments.results.store import inputs
 
 HERE = Path(__file__).parent
 PINNED, UNPINNED = HERE / "pinned.yaml", HERE / "unpinned.yaml"

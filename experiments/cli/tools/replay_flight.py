@@ -14,7 +14,8 @@ from splitbrain.cluster.sim.flight_replay import FlightLoop, ReplayDiverged
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.all_settings import for_rerun
 from splitbrain.experiments.define.plan.stored import to_run
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_run, load_recording
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import StoredRun, StoreError, load_recording
 from splitbrain.experiments.results.store.checksums import verify_folder
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.text.bad_request import BadRequest

@@ -11,7 +11,8 @@ from rich.console import Console
 from splitbrain.actors.history import Abandoned, CallBegan
 from splitbrain.experiments.define.plan.abilities import require
 from splitbrain.experiments.measure.recording import FaultRecord, Recording
-from splitbrain.experiments.results.store import StoredRun, find_run, tabled
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import StoredRun, tabled
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.file_endings import warn_of_ending

@@ -18,7 +18,8 @@ from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.short_names import by_short_name
 from splitbrain.experiments.define.selection import only_name
 from splitbrain.experiments.define.spec.catalogue import experiment_file
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
 from splitbrain.experiments.run.rerun_notes import Original, Originals, RunName
 from splitbrain.experiments.run.trial import why_not_repeated

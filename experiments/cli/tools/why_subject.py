@@ -18,7 +18,8 @@ from splitbrain.experiments.define.scenario import title_at
 from splitbrain.experiments.define.selection import only_name
 from splitbrain.experiments.define.spec.catalogue import experiment_file
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.store import StoreError, find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.survival.builder import table_of

@@ -15,7 +15,8 @@ from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.define.plan.plan import last_word
 from splitbrain.experiments.define.plan.setting_texts import LATENCY
 from splitbrain.experiments.define.plan.short_names import short_texts
-from splitbrain.experiments.results.store import StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.input_files import differing
 from splitbrain.experiments.results.store.inputs import kept_inputs

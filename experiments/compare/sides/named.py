@@ -18,8 +18,9 @@ from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.define.spec.problem import dotted_path
-from splitbrain.experiments.results.store import StoredRun, StoreError, find_runs
-from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_runs
+from splitbrain.experiments.results.opening import find_runs, select_runs
+from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.naming import name_of_previous
 from splitbrain.experiments.text.bad_request import BadRequest

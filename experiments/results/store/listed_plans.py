@@ -5,7 +5,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.folder import StoredRun, open_run
+from splitbrain.experiments.results.store.folder import StoredRun, read_run
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.near_words import did_you_mean
 
@@ -24,7 +24,7 @@ class ListedPlans:
         """A run with the entry's settings and code, and any seed."""
         if entry.setup not in self._runs:
             with suppress(StoreError):
-                self._runs[entry.setup] = open_run(self.store / entry.folder)
+                self._runs[entry.setup] = read_run(self.store / entry.folder)
         return self._runs.get(entry.setup)
 
     def settings(self, entry: Entry) -> dict[str, str]:

@@ -2,7 +2,8 @@
 
 from flask import g
 
-from splitbrain.experiments.results.store import StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.tools.ui.results import badge
 from splitbrain.experiments.tools.ui.rows import Row
 from splitbrain.experiments.tools.ui.served import store

@@ -6,7 +6,8 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.experiments.compare.sides.pairing import Runs
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.results.store.verified import verify_record

@@ -13,7 +13,8 @@ from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.define.plan.setting_texts import FAULTS, setting_text
 from splitbrain.experiments.define.plan.short_names import short_values
-from splitbrain.experiments.results.store import StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.tools.ui.served import store
 

@@ -12,7 +12,8 @@ from pathlib import Path
 from flask import current_app, g
 from werkzeug.exceptions import NotFound
 
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.index import FOLDER_NAME, Entry, entries
 
 LEADS_OUT = "is not served, because a symbolic link may lead out of the store; replace the link by a copy"

@@ -10,7 +10,7 @@ from support.command import splitbrain
 from support.stores.damage import without_checksums
 
 from splitbrain.experiments.define.spec.catalogue import names_of_experiments
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.run import batch, runner
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.tools.learn.claims.runs import run

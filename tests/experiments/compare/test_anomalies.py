@@ -12,7 +12,7 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.harms.losses.items import ITEMS
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store.harms import VERSION, Harm, Impact, LateTime
 from splitbrain.experiments.results.store.summary import LostClient
 from splitbrain.experiments.views.terminal.comparison_junit import junit

@@ -9,7 +9,7 @@ from splitbrain.experiments.compare.sides.named import sides_named, sides_of_run
 from splitbrain.experiments.compare.sides.pairing import Runs, match
 from splitbrain.experiments.compare.sides.setups import owner_of, setup_of_design
 from splitbrain.experiments.define.scenario import ScenarioPlan
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.text.bad_request import BadRequest
 
 

@@ -5,7 +5,7 @@ from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.sides.filtered_out import folders_in_scope, with_filtered_out
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.filters import RunFilter
 
 

@@ -8,7 +8,8 @@ from support.command import splitbrain as command
 
 import splitbrain
 from splitbrain.experiments.compare.sides.named import sides_named
-from splitbrain.experiments.results.store import StoreError, find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import StoreError
 
 DISK = {"name": "disk", "system": "raft", "workload": {"register": {"rate": "30/s"}}, "duration": "500ms"}
 CHOICES = {"nodes": (1, 2), "fsync": ("1ms", "7ms")}

@@ -18,13 +18,13 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.comparison import CHANGES
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.compare.metrics.shown_metrics import COMPARED
-from splitbrain.experiments.compare.sides import prepared
 from splitbrain.experiments.compare.users.stored_tables import classified_table
 from splitbrain.experiments.compare.words import SMALL, assessment
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG
-from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.run.execute import execute
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
@@ -47,7 +47,6 @@ Pool = dict[int, list[StoredRun]]  # by seed
 def _tables_read_once(monkeypatch: pytest.MonkeyPatch) -> None:
     read = cache(lambda path: classified_table(open_run(path)))
     monkeypatch.setattr(tested, "classified_table", lambda run: read(run.path))
-    monkeypatch.setattr(prepared, "with_users", lambda run: run)
 
 
 @pytest.fixture(scope="module", params=FILES)

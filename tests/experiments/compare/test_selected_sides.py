@@ -10,7 +10,7 @@ from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.sides.split import split_runs, with_partners
 from splitbrain.experiments.compare.sides.tagged import newest
 from splitbrain.experiments.define.plan import PartPlan
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.filters import RunFilter
 from splitbrain.experiments.results.store.marks import tag
 from splitbrain.experiments.text.bad_request import BadRequest

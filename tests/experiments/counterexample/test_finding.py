@@ -15,7 +15,6 @@ import splitbrain as library
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
 from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.define.spec.relative_paths import locate
-from splitbrain.experiments.measure.recording import FaultRecord
 from splitbrain.experiments.tools.debug.debugger.session import Played
 from splitbrain.experiments.tools.search.counterexample.finding import finding_text, write_finding, written_by
 
@@ -185,21 +184,6 @@ def test_a_finding_of_a_release_has_a_whole_header(file):
 def test_a_finding_that_a_release_did_not_shrink_has_a_header(origin, verb, is_repeatable):
     header = header_of(f"# {origin}\n# linearizable {verb}: k1: stale\nname: a\n")
     assert (header.violation, header.reason, header.is_repeatable) == ("linearizable", "k1: stale", is_repeatable)
-
-
-@pytest.mark.parametrize(
-    ("fault", "detail", "sides"),
-    [
-        ("partition", "n1 | n2,c1", (("n1",), "|", ("n2", "c1"), ())),
-        ("partition", "n1 | n2 | n3,n4", (("n1",), "|", ("n2",), (("n3", "n4"),))),
-        ("partition", "n1,n3 <-x- n2", (("n1", "n3"), "<-x-", ("n2",), ())),
-        ("partition", "each talks to a majority of its own", None),
-        ("Own", "a | b", None),
-    ],
-)
-def test_only_a_partition_into_groups_has_sides(fault, detail, sides):
-    record = FaultRecord(number=0, fault=fault, planned_ns=0, injected_ns=0, healed_ns=None, nodes=(), detail=detail)
-    assert record.sides == sides
 
 
 def test_a_mailed_finding_prefers_the_file_beside_it_to_an_unrelated_one(tmp_path):

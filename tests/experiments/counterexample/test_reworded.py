@@ -12,7 +12,7 @@ from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.results.anomalies.contradictions import Interval, contradictions
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import Source, opened
 from splitbrain.experiments.run.trial import Trial, plan_of, try_document
 from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story

@@ -3,10 +3,7 @@
 import re
 
 from splitbrain.experiments.define.spec.document import parse
-from splitbrain.experiments.measure.checkers.anomalies import named
-from splitbrain.experiments.measure.checkers.old_verdicts import mentions
-from splitbrain.experiments.run import runner
-from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
+from splitbrain.experiments.run.trial import plan_of, try_document
 from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
 
 LOG = """
@@ -59,11 +56,3 @@ def test_a_wrong_total_is_shown_with_the_saga_that_stopped_half_way():
     shown = story(SAGA)
     order = r"c1 -> bank1: transfer\(.*bank1 -> east1: do\(.*ok\s+\(lost\).*refused:\s+timed-out"
     assert re.search(order, shown, re.DOTALL), shown
-
-
-def test_each_way_of_naming_an_operation_is_understood():
-    plan = plan_of(document_of(RAFT))
-    recording = run_in_memory(plan, runner.controller_of(plan), with_digest=False).recording
-    one = recording.history[2]
-    for words in (named(one, 2), named(one, 2, recording.topology.name, what="cas from 1 to 2", when="1.0-2.0 ms")):
-        assert mentions(f"{words} is wrong").places == {(2, one.process)}

@@ -7,7 +7,7 @@ from splitbrain.benchmarks.why import diagnosed, hidden_cause, plans, scored
 from splitbrain.benchmarks.why_faults import DEVELOPED_ON, HELD_OUT
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.tools.debug.diagnosis.why import why
 

@@ -8,7 +8,7 @@ from support.command import splitbrain, write
 
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.experiments.cli.prometheus import series
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.watched_director import WatchedDirector
 

@@ -15,7 +15,8 @@ from support.outside.grafana_view import View, results_of
 from support.outside.real_prometheus import backfill, free_port, prometheus
 
 from splitbrain.experiments.cli.prometheus import series
-from splitbrain.experiments.results.store import find_runs, load_recording
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard as dashboard_of
 from splitbrain.experiments.views.exporters.grafana.live_panels import live_panels
 from splitbrain.experiments.views.exporters.grafana.panels import meter_panels

@@ -17,7 +17,8 @@ from grafana_foundation_sdk.models.dashboard import Dashboard
 from support.command import Said, splitbrain
 from support.outside.grafana_fake import DASHBOARD, TOKEN, FakeGrafana, serving
 
-from splitbrain.experiments.results.store import StoredRun, create, find_group, load_recording
+from splitbrain.experiments.results.opening import find_group
+from splitbrain.experiments.results.store import StoredRun, create, load_recording
 from splitbrain.experiments.views.exporters import retries
 from splitbrain.experiments.views.exporters.grafana.dashboard import UID_LENGTH, dashboard_uid, data_source
 from splitbrain.experiments.views.exporters.grafana.panels import PANELS, panels_of

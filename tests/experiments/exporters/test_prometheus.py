@@ -13,7 +13,8 @@ from support.outside.real_prometheus import Prometheus, backfill, prometheus
 
 import splitbrain as door
 from splitbrain.experiments.results.meters.families import FAMILIES
-from splitbrain.experiments.results.store import StoredRun, find_run, load_recording
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import StoredRun, load_recording
 from splitbrain.experiments.views.exporters.openmetrics import braces
 
 FILE = """\

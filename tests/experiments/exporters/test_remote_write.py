@@ -11,8 +11,9 @@ from support.outside.real_prometheus import Prometheus, prometheus
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.meters.meters import Metric
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.store import StoredRun, find_runs
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.live_write import LiveWriter
 from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series

@@ -21,7 +21,7 @@ from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.watched_director import ClusterSnapshot
 from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard

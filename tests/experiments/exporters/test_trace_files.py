@@ -24,7 +24,8 @@ import splitbrain as door
 from splitbrain.actors.history import CallBegan, CallEnded
 from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.measure.recording import FaultRecord
-from splitbrain.experiments.results.store import StoredRun, create, find_run, load_recording, open_run, tabled
+from splitbrain.experiments.results.opening import find_run, open_run
+from splitbrain.experiments.results.store import StoredRun, create, load_recording, tabled
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.runner import run_plan
 from splitbrain.experiments.views.exporters import otlp

@@ -15,7 +15,8 @@ import splitbrain as door
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.journal import Entry, OperationSeen
 from splitbrain.experiments.define.plan.actors import topology_of
-from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.exporters import chrome_trace, spans
 from splitbrain.experiments.views.exporters import entries as exporter_entries
 from splitbrain.experiments.views.exporters.paths import Span

@@ -21,6 +21,7 @@ from splitbrain.experiments.results.harms.causes.request_causes import causes_of
 from splitbrain.experiments.results.harms.cells.cause_words import outage_text
 from splitbrain.experiments.results.harms.main_cause import main_cause
 from splitbrain.experiments.results.store.harms import Cause
+from splitbrain.experiments.results.upgrade.recording import upgraded_fault
 from tests.support.command import splitbrain as command
 
 RAFT = {"raft": {"election_timeout": "500ms..600ms", "first_leader": "n1", "pre_vote": True}}
@@ -294,7 +295,7 @@ def test_sql_shows_where_each_unanswered_request_went(seen, tmp_path):
     assert command("sql", query, store=tmp_path).out.split() == ["n", "server", str(timed_out), "0"]
 
 
-def test_a_run_of_an_earlier_release_gets_no_silent_server(seen):
+def test_a_run_that_recorded_no_unanswered_requests_gets_no_silent_server(seen):
     run = seen(chaos=for_3s(crash={"nodes": "n1"}))
     outages = run.outages
     events = HeldEvents(one for one in run.recording.events if not isinstance(one.event, Unanswered))
@@ -307,6 +308,7 @@ def test_cuts_without_recorded_links_give_the_same_outages(seen):
     run = seen(chaos=for_3s(partition={"isolate": "n1"}))
     outages = run.outages
     faults = [msgspec.structs.replace(fault, links=None, split=None, troubles=()) for fault in run.recording.faults]
+    faults = [upgraded_fault(fault, run.recording, []) for fault in faults]
     run.recording = msgspec.structs.replace(run.recording, faults=faults, events=HeldEvents(run.recording.events))
     assert run.outages == outages != ()
 
@@ -379,6 +381,7 @@ def test_a_total_loss_without_recorded_rules_gives_the_same_outages(seen):
     run = seen(chaos=for_3s(loss={"nodes": "n1", "share": "100%"}))
     outages = run.outages
     faults = [msgspec.structs.replace(fault, troubles=()) for fault in run.recording.faults]
+    faults = [upgraded_fault(fault, run.recording, []) for fault in faults]
     run.recording = msgspec.structs.replace(run.recording, faults=faults, events=HeldEvents(run.recording.events))
     assert run.outages == outages != ()
 

@@ -20,7 +20,7 @@ from splitbrain.experiments.results.harms.evidence import file as evidence_file
 from splitbrain.experiments.results.harms.evidence.deliveries import NEVER_DELIVERED, deliveries_in
 from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
 from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
-from splitbrain.experiments.results.impact.runs import with_harms
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.recorded import recording_of
 
@@ -224,16 +224,16 @@ def test_an_unclean_election_loses_records_that_consumers_already_had(tmp_path):
 
 
 def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_release_stored(tmp_path, monkeypatch):
-    def items_lost(run):
-        return {harm.item for harm in run.summary.impact.harms if harm.kind == "lost"}
+    def items_lost(summary):
+        return {harm.item for harm in summary.impact.harms if harm.kind == "lost"}
 
     with monkeypatch.context() as earlier:
         earlier.setattr("splitbrain.experiments.results.harms.losses.lost_writes._lost_records", lambda _: [])
         earlier.setattr("splitbrain.experiments.results.impact.run_impact.VERSION", 3)
         earlier.setattr(evidence_file, "VERSION", 4)
         run = stored(tmp_path, TWO_LOSSES)
-    assert items_lost(run) == {"message"}
-    assert items_lost(with_harms(run)) == {"message", "record"}
+    assert items_lost(run.stored_summary) == {"message"}
+    assert items_lost(open_run(run.path).summary) == {"message", "record"}
 
 
 @pytest.fixture(scope="module")

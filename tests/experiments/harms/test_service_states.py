@@ -9,6 +9,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.load import Saturated
 from splitbrain.actors.service_engine import Worked
 from splitbrain.actors.settings import MS
+from splitbrain.cluster.fault_description import Action
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStopped, ServerLoad
 from splitbrain.cluster.models.link_rule import LinkTrouble
 from splitbrain.experiments.measure.recording import ServiceInfo
@@ -89,7 +90,8 @@ def test_a_time_in_which_all_requests_were_answered_is_no_outage(failures_ms, co
 
 @pytest.mark.parametrize(("later", "stalled_leaders"), [([], ("n1",)), ([elected(3_500, 1, 2)], ())])
 def test_an_outage_names_a_leader_whose_disk_was_full_unless_it_was_replaced(later, stalled_leaders):
-    (outage,) = outages_of(PLAIN, recording(events=[FIRST, *later], faults=[fault("disk_full", 3_000, 5_000)]))
+    full = replace(fault("disk_full", 3_000, 5_000), actions=(Action("block_writes", (0,)),))
+    (outage,) = outages_of(PLAIN, recording(events=[FIRST, *later], faults=[full]))
     assert outage.stalled_leaders == stalled_leaders
 
 

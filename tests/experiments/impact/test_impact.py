@@ -15,8 +15,7 @@ from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.evidence.classes import classify
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, RequestColumns
-from splitbrain.experiments.results.impact.runs import with_harms
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -355,7 +354,7 @@ def test_each_request_of_an_odd_run_is_counted_once_and_as_usual_only_if_it_is(r
 def test_the_harms_that_an_earlier_release_stored_are_measured_again(tmp_path):
     stored = min((Path(__file__).parents[2] / "released/90b72ae/store").glob("*-released-harms-*"))
     run = open_run(shutil.copytree(stored, tmp_path / stored.name))
-    assert (run.summary.impact.version, with_harms(run).summary.impact.version) == (1, VERSION)
+    assert (run.stored_summary.impact.version, run.summary.impact.version) == (1, VERSION)
 
 
 def test_an_outage_counts_those_who_waited_and_has_their_cause():

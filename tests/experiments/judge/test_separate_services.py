@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.recording.connected import by_connected_services
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction, _leaders, _services, contradictions
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.run.trial import judged_lines
 

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 import splitbrain
 from splitbrain.experiments.define.spec.file_model import fields_of
 from splitbrain.experiments.define.spec.schedule import SteadyFile
-from splitbrain.experiments.results.completed import with_users
 from splitbrain.experiments.results.store.source import opened
+from splitbrain.experiments.results.upgrade.summary import upgraded_summary
 from splitbrain.experiments.views.report.commands import run_commands
 from splitbrain.experiments.views.report.run_page import run_page
 
@@ -99,7 +99,7 @@ def test_the_steady_state_that_the_reference_suggests_is_reached(tmp_path):
 def test_a_summary_without_the_record_gets_its_skips_from_the_events(tmp_path):
     run = stored(tmp_path, [DOWN, {"at": "2s", **PAUSE}])
     old = replace(run, summary=replace(run.summary, effects=replace(run.summary.effects, steps=None)))
-    assert [step.text for step in with_users(old).summary.untested_steps] == [run.summary.untested_steps[0].text]
+    assert [step.text for step in upgraded_summary(old).untested_steps] == [run.summary.untested_steps[0].text]
 
 
 def test_a_surge_on_a_users_class_needs_a_capacity(tmp_path):
@@ -141,8 +141,9 @@ def test_the_remedy_names_a_duration_that_the_scenario_obeys(tmp_path, scenario)
 def test_the_page_does_not_call_a_disk_fault_that_hit_untested(tmp_path, has_records):
     run = stored(tmp_path, [{"at": "1s", "slow_fsync": {"nodes": "all", "time": "50ms"}, "for": "1s"}])
     assert run.summary.untested_steps == ()
-    if not has_records:  # as in the runs of the first releases
+    if not has_records:
         run = replace(run, summary=replace(run.summary, effects=None))
+        run = replace(run, summary=upgraded_summary(run))
     with opened(run) as source:
         page = run_page(source, run_commands(source)).html()
     assert "slow_fsync" in page

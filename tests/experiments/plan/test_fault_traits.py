@@ -13,9 +13,10 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.define.plan.fault_traits import traits_of
 from splitbrain.experiments.define.plan.stored import UserClasses
 from splitbrain.experiments.measure.checkers.final_state.delays import held_up_in
-from splitbrain.experiments.measure.recording.fault_traits import RELEASED_TRAITS, UNKNOWN
+from splitbrain.experiments.measure.recording.fault_traits import TRAITS_BY_NAME, UNKNOWN
 from splitbrain.experiments.measure.recording.pending_work import faults_in
-from splitbrain.experiments.results.store import find_run, load_recording
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import load_recording
 
 OWN = """
 from splitbrain.actors.service import Service
@@ -54,7 +55,7 @@ def run_with_fault(own: Path, name: str) -> Path:
 
 
 def test_a_record_without_a_plan_has_the_traits_that_its_class_declares():
-    assert {name: traits_of(FAULTS[name]) for name in RELEASED_TRAITS} == RELEASED_TRAITS
+    assert {name: traits_of(FAULTS[name]) for name in TRAITS_BY_NAME} == TRAITS_BY_NAME
 
 
 def test_a_new_row_needs_only_its_declarations(monkeypatch, tmp_path):

@@ -7,8 +7,8 @@ import splitbrain
 from splitbrain.actors.settings import SECOND
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.define.plan.actors import known_of_services
-from splitbrain.experiments.measure.recording.old_facts import timeouts_ns
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.upgrade.recording import timeouts_ns
 
 CODE = """
 from splitbrain.nodes import SECOND, Actor, DurationNs, DurationRangeNs, Request, Settings

@@ -12,7 +12,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.define.plan.declarations import Declarations
 from splitbrain.experiments.define.plan.declared_values import UNREADABLE, NeedsRunning
 from splitbrain.experiments.define.plan.stand_ins import Module, Program
-from splitbrain.experiments.results.store.old_classes import _file_text
+from splitbrain.experiments.results.upgrade.classes import _file_text
 from splitbrain.experiments.tools.learn.teaching.obfuscation import obfuscated_mutant
 
 HEAD = """

@@ -16,6 +16,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.checkers.internal.hindered_clients import hinders_clients
 from splitbrain.experiments.measure.recording import record
 from splitbrain.experiments.results.store.recorded import recording_of
+from splitbrain.experiments.results.upgrade.recording import upgraded_fault
 
 TOPOLOGY = Topology(("us", "us", "eu", "eu", "ap", "us", "eu"), 5)
 NAMES = ("n1", "n2", "n3", "n4", "n5", "clients in us", "clients in eu")
@@ -52,8 +53,10 @@ def test_links_give_the_sides_and_the_hindered_clients_that_the_description_name
     entries, controller = [], Controller((step(fault, at=0),), seed=1, duration_ns=SECOND)
     controller.begin(Levers(TOPOLOGY), lambda event: entries.append((0, NOBODY, event)))
     controller.advance(0)
-    assume(faults := record(TOPOLOGY, SECOND, 0, entries).faults)
-    by_links, by_words = replace(faults[0], detail=""), replace(faults[0], links=None, split=None)
+    recording = record(TOPOLOGY, SECOND, 0, entries)
+    assume(recording.faults)
+    by_links = replace(recording.faults[0], detail="")
+    by_words = upgraded_fault(replace(recording.faults[0], links=None, split=None), recording, [])
     assert by_links.sides == by_words.sides
     assert hinders_clients(by_links, TOPOLOGY) == hinders_clients(by_words, TOPOLOGY)
 

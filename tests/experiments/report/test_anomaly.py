@@ -17,7 +17,7 @@ from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.recording import Observed
 from splitbrain.experiments.results.anomalies.anomaly import anomalies_of, anomaly_lines, lines_of
 from splitbrain.experiments.results.anomalies.wrong_reads import wrong_read
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 
 
 def at(time_ms, function, value=None, *, process=0, for_ms=1, outcome="ok"):

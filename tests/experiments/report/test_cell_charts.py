@@ -12,7 +12,7 @@ from support.laws.history_sql import History
 from support.stores.chart_areas import cell_charts, heights
 
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.views.report import harms_view

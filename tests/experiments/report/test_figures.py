@@ -14,7 +14,8 @@ from splitbrain.experiments.measure.recording.fault_hits import hits
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Interval
-from splitbrain.experiments.results.store import find_run, load_recording
+from splitbrain.experiments.results.opening import find_run
+from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report import bands, coordinates, lanes, messages, series
 from splitbrain.experiments.views.report.intervals import laid_out

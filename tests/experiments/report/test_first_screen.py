@@ -7,7 +7,7 @@ from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.views.report.bundle import by_interest
 from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
 

@@ -6,7 +6,7 @@ from support.command import splitbrain, write
 from support.stores.made_harms import grave
 from support.stores.made_periods import Fault, cut, failed, made, scenarios_of
 
-from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.views.report import harms_view
 from splitbrain.experiments.views.report.harms_view import harm_list
 

@@ -7,7 +7,7 @@ from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.views.report import first_screen, verdicts
 
 STALE = {"linearizable": Verdict(valid=False, checked=9, reason="k1 is stale")}

@@ -2,7 +2,7 @@
 
 from support.command import splitbrain, write
 
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report.load import load
 from splitbrain.experiments.views.report.run_page import Commands, run_page

@@ -5,7 +5,7 @@ from pathlib import Path
 from support.command import splitbrain, write
 
 from splitbrain.experiments.results.anomalies.contradictions import contradictions
-from splitbrain.experiments.results.store import find_run
+from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 
 LOST = """\

@@ -13,7 +13,7 @@ from support.stores.made_runs import made_run
 
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
-from splitbrain.experiments.results.store import find_group, open_run
+from splitbrain.experiments.results.opening import find_group, open_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report import bundle, overlay
 from splitbrain.experiments.views.report.breaks import breaks

@@ -11,7 +11,8 @@ from support.waiting import until
 
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, Journal
-from splitbrain.experiments.results.store import StoredRun, find_run, load_recording, open_run
+from splitbrain.experiments.results.opening import find_run, open_run
+from splitbrain.experiments.results.store import StoredRun, load_recording
 
 SPLIT = """\
 name: split

@@ -18,8 +18,9 @@ from splitbrain.cluster.journal import Entry, NodeStopped
 from splitbrain.cluster.models.latency import load_profile
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.results.opening import find_run, open_run
 from splitbrain.experiments.results.overview.fault_words import fault_title
-from splitbrain.experiments.results.store import find_run, load_recording, open_run, source
+from splitbrain.experiments.results.store import load_recording, source
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.views.report.chronicle import chronicle
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture

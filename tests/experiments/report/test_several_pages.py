@@ -4,7 +4,7 @@ import pytest
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.results.store import find_group
+from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report import overlay
 

@@ -8,7 +8,7 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.compare.sides.pairing import by_point
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.overview.tradeoff import Point, points_of
 from splitbrain.experiments.views.report import breaks

@@ -16,7 +16,8 @@ import splitbrain
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.store import checksums, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import checksums
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import equal_runs, runner
 from splitbrain.experiments.run.batch import Batch, run_batch

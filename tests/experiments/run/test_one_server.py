@@ -7,7 +7,7 @@ import pytest
 
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.experiments.measure.metrics import measure
-from splitbrain.experiments.results.store.folder import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 import splitbrain
 from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.measure.recording import long_history
-from splitbrain.experiments.results.completed import with_users
-from splitbrain.experiments.results.store import find_runs
+from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.results.upgrade.summary import upgraded_summary
 
 CUT = {
     "name": "cut",
@@ -53,7 +53,7 @@ def test_a_closed_loop_is_down_while_its_clients_wait(tmp_path):
 
 def test_a_run_that_stored_no_users_gets_the_same_from_its_history(tmp_path):
     run = stored(tmp_path)
-    summary = with_users(replace(run, summary=replace(run.summary, effects=None, metrics={}))).summary
+    summary = upgraded_summary(replace(run, summary=replace(run.summary, effects=None, metrics={})))
     assert (summary.users, summary.metrics["downtime_ms"]) == (run.summary.users, run.summary.metrics["downtime_ms"])
 
 

@@ -21,7 +21,7 @@ from splitbrain.experiments.define.spec.scenarios.times import delay_ns
 from splitbrain.experiments.define.spec.scenarios.waits import settings_in_use
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.run.in_memory import InMemoryRun
 
 ROWS = read_tree(COMMON).plain()["scenarios"]

@@ -18,8 +18,8 @@ from splitbrain.experiments.define.scenario import title_at
 from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.load import spec_of
 from splitbrain.experiments.measure.recording import of_kinds
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.fault_words import fault_title
-from splitbrain.experiments.results.store import find_runs
 from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.stored_sweeps import PlanIndex
 

@@ -13,7 +13,8 @@ from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG
-from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.run.execute import execute
 
 P99 = "latency_p99_ms"

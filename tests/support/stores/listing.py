@@ -3,7 +3,8 @@
 from contextlib import suppress
 from pathlib import Path
 
-from splitbrain.experiments.results.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, StoreError
 
 
 def runs(store: Path) -> list[StoredRun]:

@@ -14,7 +14,8 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import models_of, topology_of
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording, record
-from splitbrain.experiments.results.store import StoredRun, Summary, create, open_run, tables
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun, Summary, create, tables
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
 SECOND = 1_000_000_000

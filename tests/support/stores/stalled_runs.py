@@ -13,7 +13,7 @@ from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.measure.recording.recording import HeldEvents, Observed
 from splitbrain.experiments.results.impact.runs import impact_of_new_run, with_checks_and_doubles
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.run.execute import execute
 
 FILE = {

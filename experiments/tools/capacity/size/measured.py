@@ -7,10 +7,10 @@ from typing import Any
 
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Expression
+from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.results.store.folder import StoredRun
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.lag import exact_metrics
-from splitbrain.experiments.results.store.naming import find_group
 from splitbrain.experiments.tools.capacity.size.units import Quantity, registry
 
 

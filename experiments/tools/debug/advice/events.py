@@ -11,7 +11,7 @@ from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.evidence.gather import evidence_of
 from splitbrain.experiments.results.harms.severity import GRAVE
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.harms import Harm, Outage, OutageKind
 from splitbrain.experiments.results.store.recorded import recording_of
 from splitbrain.experiments.results.store.summary import FaultEffect

@@ -29,7 +29,8 @@ from splitbrain.experiments.results.harms.cells.design_cell import (
     whole,
 )
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.store import Summary, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact, Kind
 from splitbrain.experiments.tools.debug.advice.changes import changes_for
 from splitbrain.experiments.tools.debug.advice.design import Design, Plans

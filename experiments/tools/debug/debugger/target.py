@@ -20,7 +20,7 @@ from splitbrain.experiments.define.spec.catalogue import experiment_file
 from splitbrain.experiments.define.spec.document import Tree, read_tree
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
 from splitbrain.experiments.define.spec.relative_paths import files_named
-from splitbrain.experiments.results.store import find_run, open_run
+from splitbrain.experiments.results.opening import find_run, open_run
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.run.kept_code import folder_of, running_code_of
 from splitbrain.experiments.run.request import Changes, plans_of

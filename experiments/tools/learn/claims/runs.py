@@ -11,7 +11,8 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.judge import named_checkers
 from splitbrain.experiments.results.judge.claims import variants_claimed
-from splitbrain.experiments.results.store import StoredRun, open_run
+from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.judge.claims import JudgedClaim
-from splitbrain.experiments.results.store import open_run
+from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.tools.debug.diagnosis.why import why
 from splitbrain.experiments.tools.learn.claims.runs import Runs
 from splitbrain.experiments.tools.learn.claims.statement import custom_statement

@@ -9,13 +9,14 @@ from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.checkers.internal.failure_detector import failure_detector
 from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording
+from splitbrain.experiments.measure.recording.sides import Sides
 
 THREE = Topology(("lan",) * 3, 3)
 
 
-def fault(name, node, begin_s, end_s, detail=""):
+def fault(name, node, begin_s, end_s, sides=None):
     times = {"planned_ns": begin_s * SECOND, "injected_ns": begin_s * SECOND, "healed_ns": end_s * SECOND}
-    return FaultRecord(number=0, fault=name, nodes=(node,), detail=detail, **times)
+    return FaultRecord(number=0, fault=name, nodes=(node,), detail="", split=sides, **times)
 
 
 def takes(at_s, observer, node, health="dead"):
@@ -43,7 +44,11 @@ def judged(faults, events, topology=THREE):
     return verdict(faults, events, topology).valid
 
 
-PAUSE, CUT, CRASH = fault("pause", 0, 5, 8), fault("partition", 0, 5, 8, "n1 | n2"), fault("crash", 0, 10, 20)
+PAUSE, CUT, CRASH = (
+    fault("pause", 0, 5, 8),
+    fault("partition", 0, 5, 8, Sides(("n1",), "|", ("n2",))),
+    fault("crash", 0, 10, 20),
+)
 NOTICED = [*during(11, 1, 0, until_s=21), *during(12, 2, 0, until_s=21)]
 LATE = [*during(11, 1, 0, until_s=21), *during(13, 2, 0, until_s=21)]
 CASES = {
@@ -66,7 +71,11 @@ CASES = {
     "the ends of a cut link": ([CUT], [*during(6, 0, 1), *during(6, 1, 0)], True),
     "a third one believes them": ([CUT], during(6, 2, 1), False),
     "a fault that may explain anything": ([fault("loss", 0, 5, 8)], [takes(6, 2, 1)], "unknown"),
-    "a cut of two links": ([fault("partition", 0, 5, 8, "n1 | n2,n3")], [takes(6, 2, 1)], "unknown"),
+    "a cut of two links": (
+        [fault("partition", 0, 5, 8, Sides(("n1",), "|", ("n2", "n3")))],
+        [takes(6, 2, 1)],
+        "unknown",
+    ),
     "all notice a crash": ([CRASH], NOTICED, True),
     "one is late": ([CRASH], [*down(0, 10, 20), *LATE], False),
     "one is late for a long restart": ([fault("restart", 0, 10, 20)], LATE, False),

@@ -6,7 +6,7 @@ from typing import Any, Protocol
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.measure.checkers.internal.raft_replay import PROPERTIES
 from splitbrain.experiments.measure.checkers.internal.servers_up import cause_in
-from splitbrain.experiments.measure.checkers.old_verdicts import properties_in
+from splitbrain.experiments.measure.checkers.verdict_text import properties_in
 from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, Trial
 from splitbrain.experiments.tools.search.counterexample.shrink.paths import Document, at, text, without
 
