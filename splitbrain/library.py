@@ -15,7 +15,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.run.request import Changes, RunRequest
+    from splitbrain.experiments.run.request import RunRequest
     from splitbrain.experiments.tools.search.hunt.hunting import HuntResult
 
 
@@ -68,13 +68,13 @@ def run(
         experiment = experiment.stored.path
     if isinstance(experiment, Mapping):
         with UserImports():
-            return _run_all(plans_of_mapping(experiment, changes), changes, Path(store), address, jobs)
+            return _run_all(plans_of_mapping(experiment, changes), Path(store), address, jobs)
     with UserImports(), ExitStack() as stack:
         request = requested_runs(str(experiment), Path(store), changes, stack=stack, current=current_code)
-        return _run_all(request, changes, Path(store), address, jobs)
+        return _run_all(request, Path(store), address, jobs)
 
 
-def _run_all(wanted: RunRequest, changes: Changes, store: Path, address: str | None, jobs: int | None) -> Runs:
+def _run_all(wanted: RunRequest, store: Path, address: str | None, jobs: int | None) -> Runs:
     """Run all plans that were asked for; the first that fails or is interrupted raises."""
     from splitbrain.cluster.fabric import FabricError, unwatched
     from splitbrain.experiments.define.spec import InvalidFile
@@ -83,8 +83,9 @@ def _run_all(wanted: RunRequest, changes: Changes, store: Path, address: str | N
     from splitbrain.experiments.results.store.folder import trusted
     from splitbrain.experiments.run.batch import Batch, run_batch
     from splitbrain.experiments.run.beginning import begin_group, is_table
+    from splitbrain.experiments.run.rerun_notes import notes_on_reruns
 
-    with begin_group(wanted, changes, store) as begun:
+    with begin_group(wanted, store) as begun:
         group, wanted, ended, _ = begun
         missing = [index for index in range(len(wanted.plans)) if index not in ended]
         batch = Batch(
@@ -109,6 +110,8 @@ def _run_all(wanted: RunRequest, changes: Changes, store: Path, address: str | N
                 raise KeyboardInterrupt
             ended[missing[index]] = done
     finished = [ended[index] for index in sorted(ended)]
+    for note in notes_on_reruns(wanted.originals, [(done.plan, done.summary.digest) for done in finished]):
+        warnings.warn(note, stacklevel=3)
     judgement = judgement_of((done.plan, done.summary) for done in finished)
     runs = [Run(trusted(open_run(done.path))) for done in finished]
     return Runs(runs, batch.group, judgement.ok, tuple(judgement.expected), tuple(judgement.claims))

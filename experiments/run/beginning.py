@@ -10,7 +10,7 @@ from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.user_classes import has_user_code
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.run.execute import Finished, new_group
-from splitbrain.experiments.run.request import Changes, RunRequest
+from splitbrain.experiments.run.request import RunRequest
 
 
 class Begun(NamedTuple):
@@ -28,7 +28,7 @@ def is_table(plans: Sequence[Plan]) -> bool:
 
 
 @contextmanager
-def begin_group(request: RunRequest, _changes: Changes, store: Path, *, may_continue: bool = True) -> Iterator[Begun]:
+def begin_group(request: RunRequest, store: Path, *, may_continue: bool = True) -> Iterator[Begun]:
     """A new group, unless the latest table of this size was interrupted, and its runs stand. Raises StoreError."""
     new, plans = Begun(new_group(), request, {}), request.plans
     if not (is_table(plans) or any(map(has_user_code, plans))):

@@ -14,7 +14,6 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.define import plan as plans
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
-from splitbrain.experiments.define.plan.earlier_defaults import with_own_defaults
 from splitbrain.experiments.define.plan.plan import plain_text
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.define.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
@@ -37,6 +36,7 @@ from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.user_code import CODE, use_code
+from splitbrain.experiments.results.upgrade.plan import upgraded_plan
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json, decoded
 from splitbrain.experiments.text.near_words import did_you_mean
@@ -260,7 +260,7 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise BadRequest(f"{path} is no plan: {error}") from error
     _use_code_beside(path)
-    revision, plan = plan.revision, for_rerun(with_own_defaults(plan, data))
+    revision, plan = plan.revision, for_rerun(upgraded_plan(plan, data))
     seeds = seeds_from(plan.seed if changes.seed is None else changes.seed, changes.repeat or 1)
     fabric = kind_of(plan).fabric(changes.fabric or plan.fabric)
     repeated = [msgspec.structs.replace(plan, seed=seed, fabric=fabric) for seed in seeds]

@@ -12,12 +12,10 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.groups import ID, has_finished, sweep_of
 from splitbrain.experiments.results.store.index import Entry, entries
 from splitbrain.experiments.results.store.input_files import Snapshot
-from splitbrain.experiments.results.store.inputs import Build, Standing, outdated_since, standing
+from splitbrain.experiments.results.store.inputs import OF_OTHER_RELEASE, Build, Standing, outdated_since, standing
 from splitbrain.experiments.run.beginning import Begun
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.stored_sweeps import PlanIndex
-
-OF_OTHER_RELEASE = Standing(False, "another release of splitbrain began it")
 
 
 def continued(new: Begun, store: Path, *, inputs: Snapshot | None, running: Collection[str]) -> Begun:

@@ -91,7 +91,6 @@ UNUSED_BY_A_PLAIN_RUN = (
     "splitbrain.experiments.tools.search.hunt",
     "splitbrain.experiments.results.upgrade.recording",
     "splitbrain.experiments.run.plan_checks",
-    "splitbrain.experiments.define.spec.earlier_workloads",
     "splitbrain.experiments.results.store.verified",
 )
 MOST_MODULES = 526  # each costs about a thousandth of the run

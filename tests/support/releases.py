@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -88,17 +87,5 @@ def runs_program(file: Path) -> bool:
 
 
 def keeps_digest_here(file: Path) -> bool:
-    """Whether this machine can repeat a file's digest.
-
-    That of a program depends on its interpreter, and on the script that starts it. The releases' programs ran with
-    Python 3.11.7 through pyenv's shim.
-    """
-    if not runs_program(file):
-        return True
-    is_shim = Path(shutil.which("python3")).parent.name == "shims"
-    return is_shim and subprocess.check_output(["python3", "--version"], text=True).split()[1] == "3.11.7"
-
-
-def digest_of(run: Path) -> str:
-    """The digest that a stored run's plan gives today."""
-    return DIGESTS.get(run) or json.loads((run / "summary.json").read_text())["digest"]
+    """Whether any machine can repeat a file's digest. That of a program depends on the build of its interpreter."""
+    return not runs_program(file)

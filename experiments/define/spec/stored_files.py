@@ -17,7 +17,7 @@ from splitbrain.actors.removed_settings import ALWAYS
 from splitbrain.cluster.user_class import text_in
 from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, too_new
 from splitbrain.experiments.define.spec.document import Tree, parse, text_of
-from splitbrain.experiments.define.spec.finding_header import has_fields
+from splitbrain.experiments.define.spec.finding_header import has_fields, header_of
 from splitbrain.experiments.define.spec.old_findings import is_old_finding
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.define.spec.relative_paths import locate, map_paths
@@ -77,7 +77,9 @@ def _stored_revision(path: Path, text: str) -> int | None:
     if path.name == "experiment.yaml" and os.path.isfile(plan := path.with_name("plan.json")):
         with suppress(OSError, ValueError, msgspec.DecodeError):
             return decode_json(plan.read_bytes(), _Plan).revision
-    if has_fields(text) or SWEEP_FILE.fullmatch(path.name):
+    if header := header_of(text):
+        return header.revision
+    if SWEEP_FILE.fullmatch(path.name):
         return REVISION
     return FIRST_REVISION if is_old_finding(text) else None
 

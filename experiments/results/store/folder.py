@@ -17,7 +17,6 @@ import msgspec
 from splitbrain.cluster.start_time import START, Start
 from splitbrain.cluster.whole_files import draft_of, write_atomically
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.earlier_defaults import with_own_defaults
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.results.store import checksums
 from splitbrain.experiments.results.store import origin as origins
@@ -38,6 +37,7 @@ from splitbrain.experiments.results.store.marks import MARKS
 from splitbrain.experiments.results.store.origin import Origin
 from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.results.store.user_code import CODE, code_of, code_with_late_modules, use_code
+from splitbrain.experiments.results.upgrade.plan import upgraded_plan
 from splitbrain.experiments.text.decoding import decode_json
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
@@ -265,7 +265,7 @@ def read_run(path: Path) -> StoredRun:
         is_locked = locked(path / LOCK)  # checked first: an unlocked run has finished writing
         description = read_description(path)
         plan, origin, summary = _decode_description(path, description)
-        plan = with_own_defaults(to_read(plan, path), description.plan)
+        plan = upgraded_plan(to_read(plan, path), description.plan)
     except OSError as error:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:

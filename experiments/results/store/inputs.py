@@ -30,7 +30,6 @@ from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.store.origin import sources_hash, versions
 
 FINISHED = "it has finished, and your code may read more than its files"
-UNCHECKED = "another release began it, so its inputs can't be checked"
 
 
 class Build(NamedTuple):
@@ -48,11 +47,14 @@ class Standing(NamedTuple):
     """Whether stored results may be reused."""
 
     stands: bool
-    why: str = ""  # why they don't, or what is uncertain although they do
+    why: str = ""  # why they don't
 
     def notes(self, work: str) -> tuple[str, ...]:
         """What to tell the user about some work, such as "the hunt"."""
-        return (f"{work} is {'' if self.stands else 'not '}reused: {self.why}",) if self.why else ()
+        return (f"{work} is not reused: {self.why}",) if self.why else ()
+
+
+OF_OTHER_RELEASE = Standing(False, "another release of splitbrain began it")
 
 
 def this_build() -> Build:
@@ -63,7 +65,7 @@ def standing(store: Path, name: str, now: Snapshot | None, *, builds: Iterable[B
     """Whether the stored results of a group or a search stand, given that its plans are the same.
 
     They do if the input files and splitbrain's sources are unchanged. The user's code may also read the environment or
-    the network, so its results only serve to finish interrupted work. An upgrade does not lose work.
+    the network, so its results only serve to finish interrupted work.
 
     Args:
         now: today's input files; None if there are none.
@@ -71,17 +73,18 @@ def standing(store: Path, name: str, now: Snapshot | None, *, builds: Iterable[B
         is_finished: whether the user's code made them, and no work is left.
     """
     made_by = set(builds)
-    of_this_release = {build for build in made_by if not build.is_other_release}
+    if any(build.is_other_release for build in made_by):
+        return OF_OTHER_RELEASE
     if now is not None:
         if outdated := outdated_since(store, name, now):
             return outdated
         if is_finished:
             return Standing(False, FINISHED)
-        if of_this_release and kept_inputs(store, name) is None:
+        if made_by and kept_inputs(store, name) is None:
             return Standing(False, "the store has no record of its input files")
-    if of_this_release - {this_build()}:
+    if made_by - {this_build()}:
         return outdated_by(["splitbrain's code"])
-    return Standing(True, "" if made_by == of_this_release else UNCHECKED)
+    return Standing(True)
 
 
 def outdated_since(store: Path, name: str, now: Snapshot) -> Standing | None:

@@ -20,7 +20,7 @@ from splitbrain.actors.client import client_of
 from splitbrain.actors.message import Atom, Event
 from splitbrain.actors.node import Actor
 from splitbrain.actors.service import Service, ServiceSettings
-from splitbrain.actors.settings import DurationNs, Settings
+from splitbrain.actors.settings import DurationNs, Settings, settings_from
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.journal import FABRIC_EVENTS
@@ -105,7 +105,8 @@ def _fits(kind: Any, base: type, uses: list[dict[str, Any]]) -> bool:
     """Whether a stand-in class derives from `base`. Raises msgspec.ValidationError if it rejects the settings."""
     if not issubclass(kind, base):
         return False
-    msgspec.convert(uses, list.__class_getitem__(kind.settings_type if base is Actor else kind))
+    for settings in uses:
+        settings_from(settings, kind.settings_type if base is Actor else kind)
     return True
 
 

@@ -11,13 +11,13 @@ from support.command import splitbrain
 from splitbrain.actors.removed_settings import ALWAYS, REMOVED, class_name, without_removed
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.rollout import Rollout
-from splitbrain.experiments.define.plan.earlier_defaults import IF_ABSENT
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.upgrade.plan import IF_ABSENT
 
 FILE = {
     "name": "plain",

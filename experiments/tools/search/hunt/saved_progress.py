@@ -14,7 +14,6 @@ from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.checksums import fails_checksum, with_checksum
 from splitbrain.experiments.results.store.input_files import Snapshot
 from splitbrain.experiments.results.store.inputs import Build, inputs_of, keep_inputs, note_edits, standing, this_build
-from splitbrain.experiments.run.resuming import OF_OTHER_RELEASE
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.search.hunt.kinds import CLASSES
@@ -61,10 +60,7 @@ def begin(store: Path, target: HuntTarget, first: int, *, resume: bool, runs: in
         build = Build(None if progress.version == UNKNOWN else progress.version, progress.sources)
         has_searched = not progress.lost and (progress.done >= runs or (until_found and bool(progress.found)))
         is_finished = has_searched and (progress.has_ended or not progress.found) and _has_user_code(target)
-        if build.is_other_release:
-            stored = OF_OTHER_RELEASE
-        else:
-            stored = standing(store, path.name, inputs, builds=[build], is_finished=is_finished)
+        stored = standing(store, path.name, inputs, builds=[build], is_finished=is_finished)
         notes = stored.notes("the saved hunt")
         if stored.stands:
             progress.has_ended = False

@@ -59,7 +59,7 @@ IF_ABSENT: dict[str, dict[str, Any]] = {
 REMOVED_KEY = re.compile(f'"({"|".join(ALWAYS)})":'.encode())
 
 
-def with_own_defaults(plan: Plan, data: bytes) -> Plan:
+def upgraded_plan(plan: Plan, data: bytes) -> Plan:
     """A plan that was decoded from `data`, in today's form. It keeps its revision.
 
     This may load the user's classes, unless the plan has stand-ins for them.
