@@ -4,7 +4,7 @@ import _thread
 import os
 import sys
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cache, lru_cache
 from traceback import walk_stack
@@ -42,7 +42,8 @@ def observing(kinds: Iterable[type[Actor]], *, may_profile: bool = True) -> Iter
     from splitbrain.cluster.guard.shared_state import described  # lazy: for users' classes
     from splitbrain.cluster.state_hashes import StateHashes  # lazy: for users' classes
 
-    found = _places_of(*own)
+    key: Sequence[type[Actor]] = own  # mypy takes no tuple of classes for Hashable
+    found = _places_of(key)
     if not found.names.isdisjoint(FILE_NAMES):
         _add_audit_hook()
     can_sleep = id(time.sleep) in found.references or (id(time) in found.references and "sleep" in found.names)
@@ -67,7 +68,7 @@ def note_real_time(frame: FrameType, event: str, function: Any) -> None:
 
 
 @lru_cache(maxsize=16)
-def _places_of(*kinds: type[Actor]) -> Places:
+def _places_of(kinds: Sequence[type[Actor]]) -> Places:
     return Places(kinds)
 
 

@@ -2,7 +2,8 @@
 
 Only the functions that read a run import this package. Each file lists what the older formats of one part lack:
 
-plan.py       drops removed settings and adds absent ones; `store/folder.py` and `run/request.py` call it
+plan.py       drops removed settings, and adds those of `absent_settings.py`;
+              `store/folder.py` and `run/request.py` call it
 summary.py    completes the summary; `results/opening.py` calls it when the summary is first used
 recording.py  completes the faults and the facts that checkers read; `store/recorded.py` calls it
 classes.py    describes the user's classes if `classes.json` is missing; `store/user_classes.py` calls it

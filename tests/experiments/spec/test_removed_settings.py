@@ -17,7 +17,7 @@ from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.results.opening import open_run
-from splitbrain.experiments.results.upgrade.plan import IF_ABSENT
+from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
 
 FILE = {
     "name": "plain",
