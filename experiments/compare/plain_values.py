@@ -1,4 +1,4 @@
-"""The rows of a comparison as plain values. Releases promise these keys; `document.py` adds the verdict to them."""
+"""The rows of a comparison as plain values. These keys are public; `document.py` adds the verdict to them."""
 
 from typing import Any
 

@@ -46,7 +46,7 @@ def _of_schedule(plan: Plan, recording: Recording) -> Unfollowed | None:
         for skipped in recording.skipped
         if skipped.error or skipped.fault not in by_chance
     ]
-    # Up to defaults 2, a step that waits for its condition until the run ends leaves no record.
+    # A stored run may have no record of a step that waited for its condition until the end.
     recorded = Counter(one.fault for one in recording.faults) + Counter(one.fault for one in recording.skipped)
     for step in sorted(plan.chaos, key=lambda step: step.when is not None):
         recorded[step.name] -= 1

@@ -11,5 +11,5 @@ from splitbrain.experiments.results.store.groups import FINISHED
 def as_if_never_run(folder):
     """Take a run out of a finished group, as if the command had been killed before it."""
     run = open_run(Path(folder))
-    (run.path.parent / GROUPS / f"{run.origin.group}{FINISHED}").unlink(missing_ok=True)  # earlier releases have none
+    (run.path.parent / GROUPS / f"{run.origin.group}{FINISHED}").unlink(missing_ok=True)
     shutil.rmtree(folder)

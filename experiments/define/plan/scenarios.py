@@ -13,7 +13,7 @@ CHAOS = "chaos"
 MOST_KINDS = 3  # of faults in a title; more are counted
 LONG_TABLE = 100  # runs from which a table gets an estimate
 FEW_PLACES = 4  # the limit that the estimate suggests
-RETITLED = {  # the name and the title of a standard scenario in the plans of earlier releases -> its title
+RETITLED = {  # the name of a standard scenario and a title that stored plans may have -> its title
     ("crash-loop", "crash loop"): "all servers crash-loop",
     ("one-way-cut", "one-way cut"): "outbound traffic dropped",
     ("link-cut", "one link cut"): LINKS_CUT,

@@ -309,7 +309,7 @@ _KEYS_FIRST = {
     *("calm", "check", "claim", "fault", "hunt", "latency", "mix", "mutant", "order"),
     *("store", "system", "wait", "workload"),
 }
-"""Concepts that releases explained only as keys. The key stays the first entry, for scripts that read `--json`."""
+"""Concepts that are keys too. The key is the first entry, which scripts read from `--json`."""
 
 _METRIC_FIRST = ("answered", "downtime")
 """The same for those that they explained only as the titles of metrics."""

@@ -191,7 +191,7 @@ def test_what_it_took() -> None:
     ("told", "share"),
     [
         ([(100, 100), (1000, 360), (1050, 50)], 0.4),  # the simulator: after the warm-up, the workload and the run
-        ([(1000, 400), (1050, 50)], None),  # earlier releases did not record the warm-up separately
+        ([(1000, 400), (1050, 50)], None),  # a stored run may not have the warm-up separately
         ([(1050, 420)], None),
         ([(500, 100), (1500, 600)], (80 + 300) / 900),  # a host reports in its own time
     ],

@@ -52,7 +52,6 @@ def test_commits_count_only_until_the_wait_begins(time_ns, reach):
 
 
 def test_a_program_may_set_the_reach_or_leave_it_to_the_events():
-    """Release d2d33dd offered the field."""
     run = recording_with_a_commit_at(40)
     assert Sample(replace(run, reach=11), ()).reach == 11
     assert Sample(replace(run, events=list(run.events)[:2], reach=None), ()).reach == 5

@@ -37,7 +37,6 @@ def test_names_of_what_is_there_are_right(tmp_path):
 
 
 def test_a_server_may_be_named_by_its_number_among_all(tmp_path):
-    """As files had to up to release 0.4.0."""
     assert problems(tmp_path, FILE.replace("accounts2", "n14")) == []
 
 

@@ -14,7 +14,7 @@ def flip(path: Path, bit: int) -> None:
 
 
 def without_checksums(folder: Path) -> Path:
-    """Make a run look like one of an earlier release, whose files a test may edit."""
+    """Make a run look like one without checksums, whose files a test may edit."""
     (folder / CHECKSUMS).unlink()
     plan = json.loads((folder / "plan.json").read_text())
     del plan["origin"]["checksums"]

@@ -66,7 +66,7 @@ def _violations(run: Recording) -> Iterator[Violation]:
     whole = run.whole or run
     has_begun = any(start.node in whole.topology.clients for start in of_kinds(whole.events, NodeStarted))
     excused, allowances = excused_failures(run), list(of_kinds(run.events, StopAllowed))
-    awaited_ns = {seen.node: seen.time_ns for seen in of_kinds(run.events, RestartAwaited)}  # none before defaults 7
+    awaited_ns = {seen.node: seen.time_ns for seen in of_kinds(run.events, RestartAwaited)}
     calm_ns, healed_ns = _calm_since_ns(run), _last_heal_ns(run)
     for server in restarted_exits(run).values():
         # Before the run, repeated exits fail a server with any status.
@@ -106,7 +106,7 @@ def _output_text(name: str, event: ProcessExited | ServerNotReady) -> str:
 
 
 def _calm_since_ns(run: Recording) -> int:
-    """The run's `Director.calm_since_ns`. Runs before defaults 7 lack it, and count a whole rollout as a fault."""
+    """The run's `Director.calm_since_ns`. In a record that lacks it, a whole rollout counts as a fault."""
     recorded = (seen.event for seen in of_kinds(run.events, CalmReached))
     return next((event.since_ns for event in recorded if isinstance(event, CalmReached)), _last_heal_ns(run))
 
