@@ -110,7 +110,8 @@ def _run_all(wanted: RunRequest, store: Path, address: str | None, jobs: int | N
                 raise KeyboardInterrupt
             ended[missing[index]] = done
     finished = [ended[index] for index in sorted(ended)]
-    for note in notes_on_reruns(wanted.originals, [(done.plan, done.summary.digest) for done in finished]):
+    reruns = [(done.plan, done.summary.digest) for done in finished]
+    for note in (*wanted.revision_warnings, *notes_on_reruns(wanted.originals, reruns)):
         warnings.warn(note, stacklevel=3)
     judgement = judgement_of((done.plan, done.summary) for done in finished)
     runs = [Run(trusted(open_run(done.path))) for done in finished]

@@ -23,7 +23,7 @@ from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.unfold import unfold
-from splitbrain.experiments.define.revision import REVISION
+from splitbrain.experiments.define.revision import REVISION, REVISION_KEY
 from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import Tree, scalar, tree_of
@@ -31,7 +31,6 @@ from splitbrain.experiments.define.spec.latency import HERE, WRITTEN
 from splitbrain.experiments.define.spec.load import read_extended, spec_of, with_overrides
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
 from splitbrain.experiments.define.spec.setting_text import duration_text
-from splitbrain.experiments.define.spec.stored_files import REVISION_KEY
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.description import PLAN
@@ -184,7 +183,7 @@ def _with_settings_of(plan: Plan, tree: Tree, found: Plan) -> Tree:
     sets = {}
     for path, value in flat_parameters_of(plan).items():
         if path not in ("experiment", "variant", "check") and plain_text(present.get(path)) != plain_text(value):
-            sets[path] = plain_text(value)
+            sets[path] = plain_text(list(value) if isinstance(value, tuple) else value)
     if any(path.startswith("cluster.regions.") for path in sets):
         sets.pop("cluster.nodes", None)  # it is their sum, and would replace them
     return with_overrides(tree, sets)

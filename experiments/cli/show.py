@@ -101,7 +101,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
     if summary is not None and not is_unchecked and not is_json_output():
         if summary.effects is None:
             summary = msgspec.structs.replace(summary, effects=_effects(stored))
-        summary = msgspec.structs.replace(stored, summary=summary).summary
+        summary = msgspec.structs.replace(stored, summary=summary).summary  # an opened run completes its summary
 
     def view(out: Console) -> None:
         for line in (

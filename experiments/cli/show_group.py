@@ -105,10 +105,8 @@ def cell_and_run(
         if worst := row.cells[column].gravest:
             places[row.name] = row.name, worst
             places |= {f"{row.name}@{one.name}": (row.name, one) for one in row.cells[column].places if one.name}
-    titled = [(row.name, row.title) for row in table.rows] + [
-        *RETITLED,
-        (OWN, UNTITLED),
-    ]  # titles that stored plans have
+    stored_titles = [*RETITLED, (OWN, UNTITLED)]
+    titled = [(row.name, row.title) for row in table.rows] + stored_titles
     selector = next((row for row, title in titled if scenario == title and scenario not in places), scenario)
     row_name, place = _chosen("--scenario", selector, places)
     _, summary = place.shown

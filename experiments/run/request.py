@@ -59,6 +59,13 @@ class RunRequest(NamedTuple):
     file: Path | None = None  # the experiment file
     originals: Originals = {}  # the stored runs that the plans repeat
 
+    @property
+    def revision_warnings(self) -> list[str]:
+        """Why a file's runs may have changed. A stored run or a finding has none: its rerun is compared with it."""
+        if self.originals:
+            return []
+        return [problem.message for problem in self.warnings if problem.name == Warn.OTHER_RUN.label]
+
 
 class Changes(msgspec.Struct, frozen=True, kw_only=True):
     """Changes to the file by the command line; None leaves the file's value."""

@@ -72,7 +72,7 @@ def test_the_file_is_short_and_has_the_variant_the_seed_and_the_sets(tmp_path):
     said = splitbrain("run", file, "--variant", "y", "--seed", 7, "--set", "cluster.fsync=20ms")
     assert said.code == 0, said
     assert splitbrain("new", "123", "--from", "@last").code == 0
-    _, name, _, *lines = Path("123.yaml").read_text().splitlines()
+    _, name, *lines = Path("123.yaml").read_text().splitlines()
     assert name == "name: '123'"
     assert set(lines) >= {"cluster: {nodes: 1, fsync: 20ms}", "seed: 7", "expect: [operations >= 0]"}
     assert len(lines) == 8

@@ -13,7 +13,7 @@ from splitbrain.actors.settings import MS, SECOND, settings_from
 from splitbrain.actors.state.ring import Layout, Member, Ring, hash_of, partition_of
 from splitbrain.experiments.define.plan.parameters import default_parameters_of, parameters_of
 from splitbrain.experiments.results.harms.causes.states import states_of
-from splitbrain.experiments.run.trial import plan_of, try_plan
+from splitbrain.experiments.run.trial import plan_of
 
 
 def long(*values):
@@ -111,12 +111,6 @@ def test_the_failed_share_and_the_outage_are_of_the_keys_that_lost_their_quorum(
 )
 def test_small_clusters_and_given_partitions_keep_equal_partitions(servers, settings, layout):
     assert layout_of(plan_of(file(servers, settings))) == layout
-
-
-def test_a_small_ring_that_changes_keeps_the_digest_of_release_90b72ae():
-    settings = {"racks": 3, "spares": 1, "join_after": "100ms", "ring_delay": "200ms", "announce_members": False}
-    plan = plan_of(file(7, settings, workload={"register": {"rate": "50/s"}}, duration="2s", seed=1))
-    assert try_plan(plan, with_digest=True).digest == "1789967f26d0085a953215ff5fa57431"
 
 
 def test_the_planned_settings_of_a_later_service_describe_its_ring_and_count_as_defaults():

@@ -166,6 +166,8 @@ def replay_command(
 def _first_run(target: str, store: Path) -> tuple[Plan, Original]:
     """A target's first plan on the simulator, and the stored run that it repeats. Raises as `plans_of`."""
     request = plans_of(target, store, Changes(fabric=SIMULATOR))
+    for warning in request.revision_warnings:
+        warn(warning)
     plan = request.plans[0]
     return plan, request.originals.get(run_name(plan), Original(REVISION))
 

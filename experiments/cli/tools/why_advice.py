@@ -32,7 +32,7 @@ from splitbrain.experiments.views.terminal.output import Answer
 FAULTS = "under faults"
 NOT_TESTED = "a step was not tested"
 NO_HARM = "there is no harm to reduce"
-NO_FILE = "that needs the experiment file of the run; give `why` that file"
+NO_FILE = "that needs the experiment file that gives this run today; `new NAME --from RUN` writes one for `why`"
 NOT_WANTED = "--no-changes was given"
 NO_RERUN = "a rerun of the unchanged design ended with an error"
 NO_ALTERNATIVE = "no known alternative concerns this harm"

@@ -61,6 +61,8 @@ def plans_to_repeat(
         source, request = _of_runs(target, runs, store, changes)
     else:
         source, request = target, _of_file(target, store, changes)
+    for warning in request.revision_warnings:
+        warn(warning)
     plans = request.plans
     if plans[0].order is not None:
         source = timed_run_of(target)

@@ -17,7 +17,7 @@ from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.cluster.topology import ALONE
-from splitbrain.experiments.define.revision import FIRST_REVISION, too_new
+from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION_KEY, too_new
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.text.decoding import decode_json
 
@@ -99,7 +99,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that defines one run."""
 
     format: int = FORMAT
-    revision: Revision = msgspec.field(default=FIRST_REVISION, name="defaults")  # of the emulator that made the plan
+    revision: Revision = msgspec.field(default=FIRST_REVISION, name=REVISION_KEY)  # of the emulator that made the plan
     experiment: str
     description: str = ""
     variant: str | None = None

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.experiments.define.revision import too_new
+from splitbrain.experiments.define.revision import REVISION_KEY, too_new
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan
 from splitbrain.experiments.define.selection import Selection, selected, selects
 from splitbrain.experiments.define.spec import overrides
@@ -42,7 +42,7 @@ from splitbrain.experiments.define.spec.products import Like, origin_of, problem
 from splitbrain.experiments.define.spec.real_checks import fabric_for
 from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in, resolve_paths
 from splitbrain.experiments.define.spec.short_forms import expanded, long_path
-from splitbrain.experiments.define.spec.stored_files import REVISION_KEY, read_experiment, revision_warnings
+from splitbrain.experiments.define.spec.stored_files import read_experiment, revision_warnings
 from splitbrain.experiments.define.spec.warning_checks import named_warnings, warnings_for_code
 from splitbrain.experiments.define.spec.warning_table import Named, Warn
 from splitbrain.experiments.measure import expect
@@ -129,7 +129,7 @@ def spec_of(
         raise once_unfolded(tree, lambda meant: spec_of(meant, path, {}, fabric=fabric)) or error from None
     running = [merged for point, merged in zip(points, trees, strict=True) if selects(chosen, point.variant)]
     merges = tuple(dict.fromkeys(warning for merged in running for warning in overrides.merge_warnings(merged)))
-    warnings = [*revision_warnings(tree, path), *merges]
+    warnings = [*revision_warnings(tree), *merges]
     narrowed = _within_scenarios(tree, points) if has_scenarios(tree) else points
     warnings += _oddities(points, narrowed, trees, fabric=fabric)
     warnings += overridden_sets(sets, [point for point in points if selects(chosen, point.variant)])

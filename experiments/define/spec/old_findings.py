@@ -4,8 +4,11 @@ No other module parses a finding's sentences, so those of new findings are free 
 """
 
 import re
+from pathlib import Path
 
-from splitbrain.experiments.define.revision import FIRST_REVISION
+from splitbrain.experiments.define.revision import FIRST_REVISION, WITH_REMOVED_VALUES
+from splitbrain.experiments.define.spec.document import parse
+from splitbrain.experiments.define.spec.problem import InvalidFile
 
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
 ANY_FINDING = r"(?m)^# (written by: splitbrain |Found in run [\d,]+ of a hunt |Found by a hunt over |hunted: \{)"
@@ -43,7 +46,18 @@ def old_fields(text: str) -> dict[str, str] | None:
 def old_revision(text: str) -> int:
     """The revision of a finding whose header has no such field."""
     key = re.search(DEFAULTS, text)
-    return int(key[1]) if key else FIRST_REVISION
+    revision = int(key[1]) if key else FIRST_REVISION
+    return WITH_REMOVED_VALUES if revision == WITH_REMOVED_VALUES + 1 and _has_removed_values(text) else revision
+
+
+def _has_removed_values(text: str) -> bool:
+    from splitbrain.experiments.define.spec.removed_values import without_removed_values  # lazy: few findings need it
+
+    try:
+        tree = parse(text, "")
+    except InvalidFile:  # reported when the finding is run
+        return False
+    return without_removed_values(tree, Path()) != tree
 
 
 def _unwrapped(comments: str) -> str:

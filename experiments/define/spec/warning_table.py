@@ -57,6 +57,6 @@ class Warn(Enum):
 
 
 def about_system(warnings: Iterable[Problem]) -> list[Problem]:
-    """The warnings that a system's class is not what the file seems to say. They apply to searches and sweeps too."""
-    names = {warning.label for warning in (Warn.ETCD_MODEL, Warn.OWN_CLASS)}
+    """The warnings that a system is not what the file seems to say. They apply to searches and sweeps too."""
+    names = {warning.label for warning in (Warn.ETCD_MODEL, Warn.OWN_CLASS, Warn.OTHER_RUN)}
     return [warning for warning in dict.fromkeys(warnings) if warning.name in names]

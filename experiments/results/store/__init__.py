@@ -17,7 +17,8 @@ runs/.groups/cache  harms and tests that follow from the runs; see `derived.py`
 runs/.activity-ID   the progress of a batch or a hunt; see `activity.py`
 
 `inputs.py` decides whether stored results still stand, for every command that resumes. `naming.py` resolves the names
-of runs and groups, and `reruns.py` decides which groups `NAME~N` counts. To open a run, call `results/opening.py`.
+of runs and groups, and `reruns.py` decides which groups `NAME~N` counts.
+To open a run, call `experiments/results/opening.py`.
 
 Names are imported on first use, so that `list` reads the index without loading any checker or fabric.
 """

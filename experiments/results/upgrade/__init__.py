@@ -2,11 +2,10 @@
 
 Only the functions that read a run import this package. Each file lists what the older formats of one part lack:
 
-plan.py       drops removed settings, and adds those of `absent_settings.py`;
-              `store/folder.py` and `run/request.py` call it
-summary.py    completes the summary; `results/opening.py` calls it when the summary is first used
-recording.py  completes the faults and the facts that checkers read; `store/recorded.py` calls it
-classes.py    describes the user's classes if `classes.json` is missing; `store/user_classes.py` calls it
+plan.py       drops removed settings, and adds those of `absent_settings.py`
+summary.py    completes the summary, when that is first used
+recording.py  completes the faults and the facts that checkers read
+classes.py    describes the user's classes if `classes.json` is missing
 
 `summary.py` measures, so it lies above `overview`. The others lie beside `store`. The last three are imported only if a
 run needs them, which the functions here decide.

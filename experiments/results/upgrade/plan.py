@@ -8,8 +8,9 @@ from msgspec.structs import replace
 
 from splitbrain.actors.annotations import declaring_class
 from splitbrain.actors.removed_settings import ALWAYS, class_name, without_removed
+from splitbrain.actors.settings import Settings
 from splitbrain.experiments.define.plan.plan import Plan
-from splitbrain.experiments.define.revision import REVISION
+from splitbrain.experiments.define.revision import REVISION, WITH_REMOVED_VALUES
 from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
 from splitbrain.experiments.text.decoding import decode_json
 
@@ -17,7 +18,7 @@ REMOVED_KEY = re.compile(f'"({"|".join(ALWAYS)})":'.encode())
 
 
 def upgraded_plan(plan: Plan, data: bytes) -> Plan:
-    """A plan that was decoded from `data`, in today's form. It keeps its revision.
+    """A plan that was decoded from `data`, in today's form, but with the revision of its run.
 
     This may load the user's classes, unless the plan has stand-ins for them.
     """
@@ -25,9 +26,30 @@ def upgraded_plan(plan: Plan, data: bytes) -> Plan:
         return plan
     from splitbrain.experiments.define.plan.all_settings import with_changed_settings  # lazy: it imports all systems
 
-    cluster = _filled(decode_json(data, dict)["cluster"], plan.cluster)
-    plan = replace(plan, cluster=msgspec.convert(cluster, type(plan.cluster)))
-    return with_changed_settings(plan, lambda stored, decoded: _filled(without_removed(stored, type(decoded)), decoded))
+    revision = plan.revision
+
+    def upgraded(stored: dict[str, Any], decoded: Settings) -> Any:
+        nonlocal revision
+        kept = without_removed(stored, type(decoded))
+        if _had_removed_value(stored, kept):
+            revision = min(revision, WITH_REMOVED_VALUES)
+        return _filled(kept, decoded)
+
+    plan = with_changed_settings(plan, upgraded)
+    cluster = msgspec.convert(_filled(decode_json(data, dict)["cluster"], plan.cluster), type(plan.cluster))
+    return replace(plan, cluster=cluster, revision=revision)
+
+
+def _had_removed_value(stored: Any, kept: Any) -> bool:
+    """Whether a setting that was dropped had another value than it now always has, at any depth."""
+    if not isinstance(stored, dict):
+        return False
+    for name, value in stored.items():
+        if name not in kept and value != ALWAYS[name]:
+            return True
+        if name in kept and _had_removed_value(value, kept[name]):
+            return True
+    return False
 
 
 def _filled(stored: Any, decoded: Any) -> Any:

@@ -12,11 +12,12 @@ from typing import Any, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
+from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec import InvalidFile, Problem
 from splitbrain.experiments.define.spec.document import text_of
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
 from splitbrain.experiments.define.spec.products import pasted
-from splitbrain.experiments.define.spec.stored_files import REVISION_KEY, read_experiment
+from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.tools.search.counterexample.finding import (
     made_absolute,

@@ -35,7 +35,7 @@ MEMBERS: dict[str, str] = {
     "Consumer": "__init__ poll commit done leave",
     "Streams": "__init__ append read load follow",
     "States": "__init__ load change",
-    "Projection": "__init__ row",
+    "Projection": "__init__ follow row",
     "ProtectedService": "settings_type protect",
     **dict.fromkeys(("Breaker", "Hedging", "Shedding", "RequestCodel", "PacketCodel", "VegasLimit"), "__init__"),
     **dict.fromkeys(("Deadlines", "LastIn"), ""),

@@ -12,9 +12,10 @@ from splitbrain.actors.removed_settings import ALWAYS, REMOVED, class_name, with
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.rollout import Rollout
 from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
 from splitbrain.experiments.define.spec.fields import settings_model
-from splitbrain.experiments.define.spec.finding_header import Header, comments_of
+from splitbrain.experiments.define.spec.finding_header import Header, comments_of, header_of
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
@@ -88,16 +89,16 @@ def test_the_fixed_value_changes_nothing(keys, tmp_path):
 
 @pytest.mark.parametrize("keys", with_poll_first(False))
 def test_the_other_value_is_an_error_except_in_a_stored_file(keys, tmp_path):
-    with pytest.raises(InvalidFile, match="poll_first: this setting was removed, and is always true; delete it"):
+    with pytest.raises(InvalidFile, match="this setting was removed, and is always true; delete it"):
         load(tmp_path, keys)
     spec = load(tmp_path, keys, FINDING)
-    assert [(warning.name, warning.path) for warning in spec.warnings] == [("other-run", "poll_first")]
+    assert [warning.name for warning in spec.warnings] == ["other-run"]
     assert plans_of(spec)[0].system == plans_of(load(tmp_path, {}))[0].system
 
 
 def test_only_a_stored_file_may_have_no_routing(tmp_path):
     keys = {"workload": {"register": {"rate": "20/s", "routing": None}}}
-    with pytest.raises(InvalidFile, match="routing: the value null was removed"):
+    with pytest.raises(InvalidFile, match="the value null was removed"):
         load(tmp_path, keys)
     assert plans_of(load(tmp_path, keys, FINDING)) == plans_of(load(tmp_path, {}))
 
@@ -108,6 +109,18 @@ def test_a_users_field_may_have_the_name_of_a_removed_setting(header, tmp_path):
     step = {"at": "500ms", "for": "100ms", "fault": "own.py:Mine", "with": {"nodes": "n1", "whole": False}}
     (plan,) = plans_of(load(tmp_path, {"chaos": [step]}, header))
     assert plan.chaos[0].settings["whole"] is False
+
+
+def test_only_settings_are_dropped_from_a_stored_file(tmp_path):
+    spec = load(tmp_path, {"variants": {"whole": {}, "in_order": {}}}, FINDING)
+    assert ([point.variant for point in spec.points], spec.warnings) == (["in_order", "whole"], ())
+
+
+@pytest.mark.parametrize(("value", "revision"), [(True, 9), (False, WITH_REMOVED_VALUES)])
+def test_a_finding_that_needed_the_other_value_is_of_an_earlier_revision(value, revision):
+    """Its pass then proves nothing."""
+    document = FILE | {"defaults": 9, "system": {"dynamo": {"poll_first": value}}}
+    assert header_of(f"# finding: 1\n# violation: linearizable\n{yaml.safe_dump(document)}").revision == revision
 
 
 def test_stored_settings_lose_only_what_their_class_has_lost():
@@ -133,5 +146,6 @@ def test_a_run_that_had_the_other_value_opens_and_gives_a_valid_file(tmp_path):
             stored["system"]["settings"]["poll_first"] = False
         (run / name).write_text(json.dumps(stored))
     assert msgspec.to_builtins(open_run(run).plan.system.settings) == today.system.settings
+    assert open_run(run).plan.revision == WITH_REMOVED_VALUES
     assert splitbrain("new", tmp_path / "again", "--from", run).code == 0
     assert plans_of(load_spec(tmp_path / "again.yaml"))[0].system == plans_of(load(tmp_path, {}))[0].system

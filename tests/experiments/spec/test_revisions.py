@@ -38,6 +38,25 @@ def test_the_file_in_an_old_runs_folder_has_the_revision_of_its_plan():
     assert "is for revision 2 of the emulator" in warning.message
 
 
+@pytest.mark.parametrize(
+    "words", [("run",), ("replay",), ("sweep", "--over", "cluster.nodes=3"), ("hunt", "--runs", 1, "--jobs", 1)]
+)
+def test_commands_warn_of_a_lower_number_too(words, tmp_path):
+    said = splitbrain(words[0], written(tmp_path, FILE | {"defaults": 1}), *words[1:], store=tmp_path / "runs")
+    assert " ".join(said.err.split()).count("is for revision 1 of the emulator") == 1
+
+
+def test_a_sweep_over_revisions_is_refused(tmp_path):
+    said = splitbrain("sweep", written(tmp_path, FILE), "--over", "defaults=1,2", store=tmp_path)
+    assert "selects nothing" in " ".join(refused(said).split())
+
+
+def test_new_writes_the_file_of_an_old_run_and_promises_no_digest(tmp_path):
+    assert splitbrain("new", tmp_path / "again", "--from", OLD_RUN).code == 0
+    assert "The emulator has changed since" in (tmp_path / "again.yaml").read_text()
+    assert "other-run" not in [warning.name for warning in load_spec(tmp_path / "again.yaml").warnings]
+
+
 @pytest.mark.parametrize("command", ["run", "validate", "replay", "hunt", "explore"])
 def test_a_file_of_a_later_revision_gets_one_error(command, tmp_path):
     file = written(tmp_path, FILE | {"defaults": REVISION + 1, "a_later_key": 1})

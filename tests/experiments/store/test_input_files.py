@@ -94,11 +94,11 @@ def test_an_edit_during_the_runs_counts_though_it_was_undone(take, tmp_path):
     assert standing(store, "g", take(), builds=[this_build()], is_finished=False) == (False, f"{DEEP} changed")
 
 
-def test_only_interrupted_work_of_another_release_stands_unchecked(take, tmp_path):
+def test_work_of_another_release_or_without_a_record_of_its_inputs_does_not_stand(take, tmp_path):
     def stands(build, inputs, is_finished=False):
         return standing(tmp_path / "store", "g", inputs, builds=[build], is_finished=is_finished).stands
 
-    assert stands(Build("0.1", ""), take())
+    assert not stands(Build("0.1", ""), take())
     assert not stands(Build("0.1", ""), take(), is_finished=True)
     assert not stands(this_build(), take())
     assert not stands(this_build()._replace(sources="edited"), None)

@@ -17,6 +17,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.all_settings import with_all_settings
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.programs import has_programs, with_clock
+from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import read_tree
@@ -24,7 +25,6 @@ from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.define.spec.products import pasted
 from splitbrain.experiments.define.spec.program_command import files_of
 from splitbrain.experiments.define.spec.relative_paths import resolve_paths
-from splitbrain.experiments.define.spec.stored_files import REVISION_KEY
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.text.bad_request import BadRequest

@@ -19,10 +19,10 @@ from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.define.plan.code_digest import code_digest, plan_digest
 from splitbrain.experiments.define.plan.file_paths import map_plan_paths
+from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
-from splitbrain.experiments.define.spec.stored_files import REVISION_KEY
 from splitbrain.experiments.run.fresh_runs import own_hash_seed
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.text.short_path import without_folders
