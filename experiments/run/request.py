@@ -267,7 +267,8 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise BadRequest(f"{path} is no plan: {error}") from error
     _use_code_beside(path)
-    revision, plan = plan.revision, for_rerun(upgraded_plan(plan, data))
+    plan = upgraded_plan(plan, data)
+    revision, plan = plan.revision, for_rerun(plan)
     seeds = seeds_from(plan.seed if changes.seed is None else changes.seed, changes.repeat or 1)
     fabric = kind_of(plan).fabric(changes.fabric or plan.fabric)
     repeated = [msgspec.structs.replace(plan, seed=seed, fabric=fabric) for seed in seeds]

@@ -147,5 +147,6 @@ def test_a_run_that_had_the_other_value_opens_and_gives_a_valid_file(tmp_path):
         (run / name).write_text(json.dumps(stored))
     assert msgspec.to_builtins(open_run(run).plan.system.settings) == today.system.settings
     assert open_run(run).plan.revision == WITH_REMOVED_VALUES
+    assert "may differ" in " ".join(splitbrain("replay", run, "--until", "1ms").err.split())
     assert splitbrain("new", tmp_path / "again", "--from", run).code == 0
     assert plans_of(load_spec(tmp_path / "again.yaml"))[0].system == plans_of(load(tmp_path, {}))[0].system
