@@ -10,6 +10,7 @@ import signal
 import sys
 import time
 
+FOR_PATHS = ("genericpath", "os", "pathlib")
 ONLY_LINUX = {
     os: ("eventfd", "fdatasync", "memfd_create", "pidfd_open", "pipe2", "sched_getaffinity", "sched_setaffinity"),
     signal: ("sigtimedwait", "sigwaitinfo", "pidfd_send_signal"),
@@ -24,7 +25,7 @@ for module, names in ONLY_LINUX.items():
 def is_ours() -> bool:
     """Whether splitbrain's code has asked, be it through the standard library."""
     frame = sys._getframe(2)
-    while frame.f_back is not None and frame.f_globals.get("__name__", "").partition(".")[0] in ("pathlib", "os"):
+    while frame.f_back is not None and frame.f_globals.get("__name__", "").partition(".")[0] in FOR_PATHS:
         frame = frame.f_back
     return frame.f_globals.get("__name__", "").startswith("splitbrain")
 
