@@ -36,7 +36,6 @@ from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.user_code import CODE, use_code
-from splitbrain.experiments.results.upgrade.plan import upgraded_plan
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json, decoded
 from splitbrain.experiments.text.near_words import did_you_mean
@@ -251,6 +250,8 @@ def overrides(changes: Changes) -> dict[str, str]:
 
 def from_plan(path: Path, changes: Changes) -> RunRequest:
     """Load a resolved plan; only its fabric, seed and number of repeats can be changed."""
+    from splitbrain.experiments.results.upgrade.plan import upgraded_plan  # lazy: only for stored plans
+
     choices = {"--variant": changes.variant, "--scenario": changes.scenario}
     for option, value in {"--set": changes.sets, "--duration": changes.duration, **choices}.items():
         if value:

@@ -37,7 +37,7 @@ from splitbrain.experiments.results.store.marks import MARKS
 from splitbrain.experiments.results.store.origin import Origin
 from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.results.store.user_code import CODE, code_of, code_with_late_modules, use_code
-from splitbrain.experiments.results.upgrade.plan import upgraded_plan
+from splitbrain.experiments.results.upgrade import is_plan_current
 from splitbrain.experiments.text.decoding import decode_json
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
@@ -265,7 +265,11 @@ def read_run(path: Path) -> StoredRun:
         is_locked = locked(path / LOCK)  # checked first: an unlocked run has finished writing
         description = read_description(path)
         plan, origin, summary = _decode_description(path, description)
-        plan = upgraded_plan(to_read(plan, path), description.plan)
+        plan = to_read(plan, path)
+        if not is_plan_current(plan, description.plan):
+            from splitbrain.experiments.results.upgrade.plan import upgraded_plan  # lazy: few runs need it
+
+            plan = upgraded_plan(plan, description.plan)
     except OSError as error:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:

@@ -7,17 +7,27 @@ summary.py    completes the summary, when that is first used
 recording.py  completes the faults and the facts that checkers read
 classes.py    describes the user's classes if `classes.json` is missing
 
-`summary.py` measures, so it lies above `overview`. The others lie beside `store`. The last three are imported only if a
-run needs them, which the functions here decide.
+`summary.py` measures, so it lies above `overview`. The others lie beside `store`. They are imported only if a run needs
+them, which the functions here decide.
 """
 
+import re
 from typing import TYPE_CHECKING
 
+from splitbrain.actors.removed_settings import ALWAYS
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.results.store.origin import ENGINE
 
 if TYPE_CHECKING:
+    from splitbrain.experiments.define.plan import Plan
     from splitbrain.experiments.results.store import StoredRun, Summary
+
+REMOVED_KEY = re.compile(f'"({"|".join(ALWAYS)})":'.encode())
+
+
+def is_plan_current(plan: Plan, data: bytes) -> bool:
+    """Whether a plan that was decoded from `data` needs no upgrade."""
+    return plan.revision == REVISION and not REMOVED_KEY.search(data)
 
 
 def is_summary_current(summary: Summary) -> bool:

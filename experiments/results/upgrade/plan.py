@@ -1,6 +1,5 @@
 """Upgrades a stored plan: removed settings go, and one that it lacks gets the value that its run had."""
 
-import re
 from typing import Any
 
 import msgspec
@@ -9,12 +8,11 @@ from msgspec.structs import replace
 from splitbrain.actors.annotations import declaring_class
 from splitbrain.actors.removed_settings import ALWAYS, class_name, without_removed
 from splitbrain.actors.settings import Settings
+from splitbrain.experiments.define.plan.all_settings import with_changed_settings
 from splitbrain.experiments.define.plan.plan import Plan
-from splitbrain.experiments.define.revision import REVISION, WITH_REMOVED_VALUES
+from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
 from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
 from splitbrain.experiments.text.decoding import decode_json
-
-REMOVED_KEY = re.compile(f'"({"|".join(ALWAYS)})":'.encode())
 
 
 def upgraded_plan(plan: Plan, data: bytes) -> Plan:
@@ -22,10 +20,6 @@ def upgraded_plan(plan: Plan, data: bytes) -> Plan:
 
     This may load the user's classes, unless the plan has stand-ins for them.
     """
-    if plan.revision == REVISION and not REMOVED_KEY.search(data):
-        return plan
-    from splitbrain.experiments.define.plan.all_settings import with_changed_settings  # lazy: it imports all systems
-
     revision = plan.revision
 
     def upgraded(stored: dict[str, Any], decoded: Settings) -> Any:
