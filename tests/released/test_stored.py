@@ -172,7 +172,7 @@ def test_a_plan_runs_again_and_says_if_it_differs(plan, tmp_path):
     (document,) = said.document["runs"]
     run = splitbrain.load_run(document["dir"])
     assert (run.stored.state, run.stored.plan.revision) == ("complete", REVISION)
-    is_same = run.stored.summary.digest == before.stored.summary.digest
+    is_same = run.stored.summary.digest == before.stored.stored_summary.digest
     if file == plan:
         assert says(DIFFERS, document) == (not is_same)
     else:  # a copy has no digest beside it
