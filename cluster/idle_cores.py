@@ -1,6 +1,7 @@
 """How many of this process's cores no program uses at the moment."""
 
 import os
+import sys
 import time
 from pathlib import Path
 from typing import NamedTuple
@@ -28,6 +29,8 @@ def idle_cores(during_s: float) -> float | None:
 
 def _core_times() -> list[_CoreTimes]:
     """Source: the lines `cpuN` of /proc/stat, in proc(5). The times of guests are also in those of the user."""
+    if sys.platform != "linux":
+        return _core_times_without_proc()
     try:
         lines = STAT.read_text().splitlines()
     except OSError:
