@@ -109,7 +109,7 @@ def run_options(plan: Plan) -> str:
 def _text(run: StoredRun, document: dict[str, Any]) -> str:
     comment = one_line(f"From run {run.origin.run}: {run.plan.title}")
     if run.plan.revision != REVISION:
-        comment += ". The emulator has changed since, so this file may give another run"
+        comment += ". The emulator and its defaults have changed since, so this file may give another run"
     elif run.summary and run.summary.digest:
         comment += one_line(f", digest {run.summary.digest}")
     lines = [f"# {comment}\n"]
@@ -121,7 +121,10 @@ def _text(run: StoredRun, document: dict[str, Any]) -> str:
 
 
 def _document(run: StoredRun, path: Path) -> dict[str, Any] | None:
-    """The document that gives a run's plan, with absolute paths. One that needs no correction is preferred."""
+    """The document that gives a run's plan, with absolute paths. One that needs no correction is preferred.
+
+    No file may be able to give the plan of another revision. Such a run then gets its file with today's defaults.
+    """
     plan = to_run(for_rerun(run.plan))
     wanted = _key(plan)
     near = []
@@ -136,6 +139,8 @@ def _document(run: StoredRun, path: Path) -> dict[str, Any] | None:
             corrected = _with_settings_of(plan, tree, found)
             if (found := _plan_of(corrected, plan.fabric)) and _key(found) == wanted:
                 return dict(corrected.plain())
+    if near and run.plan.revision != REVISION:
+        return dict(near[0][0].plain())
     return None
 
 

@@ -11,6 +11,7 @@ from support.releases import RELEASED
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION
 from splitbrain.experiments.define.spec import load_spec
+from splitbrain.experiments.results.opening import open_run
 
 FILE = {
     "name": "plain",
@@ -53,8 +54,10 @@ def test_a_sweep_over_revisions_is_refused(tmp_path):
 
 def test_new_writes_the_file_of_an_old_run_and_promises_no_digest(tmp_path):
     assert splitbrain("new", tmp_path / "again", "--from", OLD_RUN).code == 0
-    assert "The emulator has changed since" in (tmp_path / "again.yaml").read_text()
-    assert "other-run" not in [warning.name for warning in load_spec(tmp_path / "again.yaml").warnings]
+    assert "have changed since" in (tmp_path / "again.yaml").read_text()
+    spec = load_spec(tmp_path / "again.yaml")
+    assert "other-run" not in [warning.name for warning in spec.warnings]
+    assert unfold(spec, fabric="sim")[0].cluster == open_run(OLD_RUN).plan.cluster
 
 
 @pytest.mark.parametrize("command", ["run", "validate", "replay", "hunt", "explore"])
