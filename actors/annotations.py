@@ -3,8 +3,10 @@
 import inspect
 from annotationlib import Format, get_annotations
 from collections.abc import Callable
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any
+
+import msgspec
 
 
 def declares(kind: type, field: str) -> bool:
@@ -16,6 +18,12 @@ def declares(kind: type, field: str) -> bool:
 def declaring_class(kind: type, field: str) -> type:
     """The first of a class and its bases that declares a field; the class itself if none does."""
     return next((base for base in kind.__mro__ if declares(base, field)), kind)
+
+
+@cache  # too slow to repeat for every step of a schedule
+def field_types(kind: type[msgspec.Struct]) -> dict[str, Any]:
+    """Each field of a struct with its type. Unlike the others here, it must evaluate the annotations."""
+    return {field.name: field.type for field in msgspec.structs.fields(kind)}
 
 
 def signature_of(function: Callable[..., Any], *, follow_wrapped: bool = True) -> inspect.Signature:

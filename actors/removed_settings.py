@@ -8,6 +8,8 @@ from typing import Annotated, Any, Union, get_args, get_origin
 
 import msgspec
 
+from splitbrain.actors.annotations import field_types
+
 _OF_PROCESSES = ("distant_exceptions", "pause_interrupts_waits", "plain_logs", "unnamed_exceptions")
 
 
@@ -26,8 +28,16 @@ REMOVED: dict[str, dict[str, bool]] = {
     "actors.programs.workload:ProgramWorkload": _always_true("maelstrom_errors"),
     "actors.real.server:RealSettings": _always_true(
         *_OF_PROCESSES,
-        *("counts_deletes", "error_texts", "lean_agents", "limits_backlog", "quote_exceptions", "service_names"),
-        *("strict_fsync", "strict_http", "strict_roles", "whole_redirects"),
+        "counts_deletes",
+        "error_texts",
+        "lean_agents",
+        "limits_backlog",
+        "quote_exceptions",
+        "service_names",
+        "strict_fsync",
+        "strict_http",
+        "strict_roles",
+        "whole_redirects",
     ),
     "actors.real.server:ServerSettings": _always_true("ready_without_role", "writable_workdir"),
     "actors.real.redis:RedisSettings": _always_true("asks_role"),
@@ -76,10 +86,5 @@ def without_removed(value: Any, annotation: Any) -> Any:
 
 
 def _without_removed_fields(values: dict[str, Any], kind: Any) -> dict[str, Any]:
-    removed, types = removed_from(kind), _field_types(kind)
+    removed, types = removed_from(kind), field_types(kind)
     return {name: without_removed(value, types.get(name)) for name, value in values.items() if name not in removed}
-
-
-@cache
-def _field_types(kind: type[msgspec.Struct]) -> dict[str, Any]:
-    return {field.name: field.type for field in msgspec.structs.fields(kind)}

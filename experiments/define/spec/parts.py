@@ -2,11 +2,12 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar, cast, get_args
 
 import msgspec
 
+from splitbrain.actors.annotations import field_types
 from splitbrain.actors.node import Actor
 from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import Settings, file_key
@@ -79,14 +80,8 @@ def settings_of(kind: type[S], model: FileModel) -> S:
 
 @lru_cache(maxsize=32)  # each check of a file looks up its systems and workloads again
 def _settings_of(kind: type[Settings], model: FileModel) -> Settings:
-    types = ((name, annotation) for name, annotation in _types(kind).items() if hasattr(model, name))
+    types = ((name, annotation) for name, annotation in field_types(kind).items() if hasattr(model, name))
     return kind(**{name: _value(annotation, getattr(model, name)) for name, annotation in types})
-
-
-@cache
-def _types(kind: type[Settings]) -> dict[str, Any]:
-    """Field -> its annotation; cached, because the lookup is too slow to repeat for every step of a schedule."""
-    return {field.name: field.type for field in msgspec.structs.fields(kind)}
 
 
 def _value(annotation: Any, value: Any) -> Any:
