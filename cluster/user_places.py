@@ -399,8 +399,9 @@ def _fixed_parts(value: Any) -> Iterable[Any]:
 
 def _special_methods(kind: type) -> Iterator[Any]:
     """Without the function that Python makes of its annotations, whose closure holds the class's whole namespace."""
-    special = (key for key in vars(kind) if key.startswith("__") and not key.startswith("__annotate"))
-    return filter(callable, map(vars(kind).get, special))
+    for name, member in vars(kind).items():
+        if name.startswith("__") and not name.startswith("__annotate") and callable(member):
+            yield member
 
 
 def _slots(kind: type) -> list[str]:

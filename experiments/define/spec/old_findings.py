@@ -47,7 +47,10 @@ def old_revision(text: str) -> int:
     """The revision of a finding whose header has no such field."""
     key = re.search(DEFAULTS, text)
     revision = int(key[1]) if key else FIRST_REVISION
-    return WITH_REMOVED_VALUES if revision == WITH_REMOVED_VALUES + 1 and _has_removed_values(text) else revision
+    may_have_asked = revision == WITH_REMOVED_VALUES + 1  # the only later revision that still accepted such values
+    if may_have_asked and _has_removed_values(text):
+        return WITH_REMOVED_VALUES
+    return revision
 
 
 def _has_removed_values(text: str) -> bool:

@@ -171,8 +171,10 @@ class Counterexamples(NamedTuple):
     def _rerun(self, saved: Saved) -> Replayed:
         run = library.run(saved.document, store=self.store).runs[0]
         broken = all_broken(run.stored.summary) if run.stored.summary else []
-        reasons = {one.name: one.because for one in broken if one.outcome == FAILED}
-        return Replayed(reasons, run=run, doubt=None if reasons else doubt_of_revision(saved.header))
+        reasons = {criterion.name: criterion.because for criterion in broken if criterion.outcome == FAILED}
+        if reasons:
+            return Replayed(reasons, run=run)
+        return Replayed({}, run=run, doubt=doubt_of_revision(saved.header))
 
 
 def _finding_lines(finding: Finding) -> Iterator[str]:
