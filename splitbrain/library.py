@@ -86,7 +86,7 @@ def _run_all(wanted: RunRequest, store: Path, address: str | None, jobs: int | N
     from splitbrain.experiments.run.rerun_notes import notes_on_reruns
 
     with begin_group(wanted, store) as begun:
-        group, wanted, ended, _ = begun
+        group, ended, _ = begun
         missing = [index for index in range(len(wanted.plans)) if index not in ended]
         batch = Batch(
             plans=[wanted.plans[index] for index in missing],

@@ -124,7 +124,7 @@ def run(
     if changes["fabric"] and not quiet and any(plan.fabric != changes["fabric"] for plan in request.plans):
         warn(f"--fabric {changes['fabric']} does not apply here; real servers run on Ray without `clock: virtual`")
     check_machine(request.plans, address)  # a refusal must leave no store behind
-    with begin_group(request, store, may_continue=not twice) as (group, request, before, notes):
+    with begin_group(request, store, may_continue=not twice) as (group, before, notes):
         if not quiet:
             for note in filter(None, (table_estimate(request.plans), *notes)):
                 print_to_stderr(note)

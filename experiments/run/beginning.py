@@ -17,7 +17,6 @@ class Begun(NamedTuple):
     """A group whose missing runs can be made now."""
 
     group: str
-    request: RunRequest
     finished: dict[int, Finished]  # by their plan's index
     notes: tuple[str, ...] = ()
 
@@ -30,7 +29,7 @@ def is_table(plans: Sequence[Plan]) -> bool:
 @contextmanager
 def begin_group(request: RunRequest, store: Path, *, may_continue: bool = True) -> Iterator[Begun]:
     """A new group, unless the latest table of this size was interrupted, and its runs stand. Raises StoreError."""
-    new, plans = Begun(new_group(), request, {}), request.plans
+    new, plans = Begun(new_group(), {}), request.plans
     if not (is_table(plans) or any(map(has_user_code, plans))):
         yield new
         return
@@ -43,7 +42,7 @@ def begin_group(request: RunRequest, store: Path, *, may_continue: bool = True) 
     def choose(running: set[str]) -> Begun:
         with suppress(StoreError, OSError):  # a damaged group is not continued
             if may_continue:
-                return continued(new, store, inputs=inputs, running=running)
+                return continued(new, plans, store, inputs=inputs, running=running)
         return new
 
     with holding_group(store, choose) if is_table(plans) else nullcontext(new) as begun:

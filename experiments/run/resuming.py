@@ -18,9 +18,11 @@ from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.stored_sweeps import PlanIndex
 
 
-def continued(new: Begun, store: Path, *, inputs: Snapshot | None, running: Collection[str]) -> Begun:
+def continued(
+    new: Begun, plans: Sequence[Plan], store: Path, *, inputs: Snapshot | None, running: Collection[str]
+) -> Begun:
     """The interrupted group if its runs stand, or else the new one. Raises StoreError."""
-    complete = _of_latest_group(new.request.plans, store)
+    complete = _of_latest_group(plans, store)
     if not complete or complete[0].group in running:
         return new
     group = complete[0].group
@@ -30,7 +32,6 @@ def continued(new: Begun, store: Path, *, inputs: Snapshot | None, running: Coll
         return new
     if is_of_other_release(open_run(store / complete[0].folder)):
         return new._replace(notes=OF_OTHER_RELEASE.notes(f"group {group}"))
-    plans = new.request.plans
     runs = PlanIndex(plans).complete_runs(group, store)
     if len(runs) < len(complete):
         return new._replace(notes=(f"group {group} is not continued: its settings changed",))
@@ -45,7 +46,7 @@ def continued(new: Begun, store: Path, *, inputs: Snapshot | None, running: Coll
         if run.summary is not None
     }
     continuing = f"continuing group {group}, which has {len(runs)} of {len(plans)} runs"
-    return Begun(group, new.request, finished, (continuing,))
+    return Begun(group, finished, (continuing,))
 
 
 def _of_latest_group(plans: Sequence[Plan], store: Path) -> list[Entry]:
