@@ -36,9 +36,14 @@ def for_rerun(plan: Plan) -> Plan:
 
 def _with_routing(stored: dict[str, Any], decoded: Settings) -> dict[str, Any]:
     """Clients and services without a routing get the default one, since no file can ask for none."""
-    if stored.get("routing") is None and declaring_class(type(decoded), "routing") in (ClientModel, CallModel):
+    if lacks_routing(stored, decoded):
         return stored | {"routing": planned_values(Routing())}
     return stored
+
+
+def lacks_routing(stored: dict[str, Any], decoded: Settings) -> bool:
+    """Whether a workload or a service has no routing, although its class has no field of its own with that name."""
+    return stored.get("routing") is None and declaring_class(type(decoded), "routing") in (ClientModel, CallModel)
 
 
 def with_changed_settings(plan: Plan, change: Change) -> Plan:

@@ -23,11 +23,12 @@ if TYPE_CHECKING:
     from splitbrain.experiments.results.store import StoredRun, Summary
 
 REMOVED_KEY = re.compile(f'"({"|".join(ALWAYS)})":'.encode())
+NO_ROUTING = b'"routing": null'
 
 
 def is_plan_current(plan: Plan, data: bytes) -> bool:
     """Whether a plan that was decoded from `data` needs no upgrade."""
-    return plan.revision == REVISION and not REMOVED_KEY.search(data)
+    return plan.revision == REVISION and not REMOVED_KEY.search(data) and NO_ROUTING not in data
 
 
 def is_summary_current(summary: Summary) -> bool:

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from splitbrain.actors.annotations import declaring_class
 from splitbrain.actors.removed_settings import ALWAYS, class_name, without_removed
 from splitbrain.actors.settings import Settings
-from splitbrain.experiments.define.plan.all_settings import with_changed_settings
+from splitbrain.experiments.define.plan.all_settings import lacks_routing, with_changed_settings
 from splitbrain.experiments.define.plan.plan import Plan
 from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
 from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
@@ -25,7 +25,7 @@ def upgraded_plan(plan: Plan, data: bytes) -> Plan:
     def upgraded(stored: dict[str, Any], decoded: Settings) -> Any:
         nonlocal revision
         kept = without_removed(stored, type(decoded))
-        if _had_removed_value(stored, kept):
+        if _had_removed_value(stored, kept) or lacks_routing(stored, decoded):
             revision = min(revision, WITH_REMOVED_VALUES)
         return _filled(kept, decoded)
 

@@ -11,6 +11,7 @@ from support.command import splitbrain
 from splitbrain.actors.removed_settings import ALWAYS, REMOVED, class_name, without_removed
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.rollout import Rollout
+from splitbrain.experiments.define.plan.plan import decode, encode
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
@@ -18,7 +19,9 @@ from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of, header_of
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.upgrade import is_plan_current
 from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
+from splitbrain.experiments.results.upgrade.plan import upgraded_plan
 
 FILE = {
     "name": "plain",
@@ -150,3 +153,13 @@ def test_a_run_that_had_the_other_value_opens_and_gives_a_valid_file(tmp_path):
     assert "may differ" in " ".join(splitbrain("replay", run, "--until", "1ms").err.split())
     assert splitbrain("new", tmp_path / "again", "--from", run).code == 0
     assert plans_of(load_spec(tmp_path / "again.yaml"))[0].system == plans_of(load(tmp_path, {}))[0].system
+
+
+def test_a_run_that_asked_for_no_routing_is_of_an_earlier_revision(tmp_path):
+    (plan,) = plans_of(load(tmp_path, {}))
+    stored = json.loads(encode(plan))
+    stored["workloads"][0]["settings"]["routing"] = None
+    data = json.dumps(stored, indent=2).encode()
+    assert is_plan_current(plan, encode(plan))
+    assert not is_plan_current(decode(data), data)
+    assert upgraded_plan(decode(data), data).revision == WITH_REMOVED_VALUES
