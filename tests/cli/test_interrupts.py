@@ -117,7 +117,8 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     tmp_path: Path, mark: str, repeat: int
 ) -> None:
     store = tmp_path / "s"
-    process = start("run", write(tmp_path, LONG), "--repeat", repeat, "--json", store=store, SPLITBRAIN_TEST=mark)
+    file = write(tmp_path, LONG.replace("warm_up: 1s\n", ""))  # a run that is killed in its warm-up has no availability
+    process = start("run", file, "--repeat", repeat, "--json", store=store, SPLITBRAIN_TEST=mark)
     under_way(store, min(repeat, os.cpu_count() or 1))
     assert {row["state"] for row in splitbrain("list", "--json", store=store).document["runs"]} == {"running"}
     process.kill()
