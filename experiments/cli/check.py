@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from collections.abc import Callable
 from functools import partial
@@ -22,7 +21,7 @@ from splitbrain.experiments.measure.checkers.foreign import UNSAID, Options
 from splitbrain.experiments.measure.checkers.picture import svg_picture
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.formats import FORMATS
-from splitbrain.experiments.measure.formats.values import TOO_DEEP, TooDeep, freeze
+from splitbrain.experiments.measure.formats.values import TOO_DEEP, TooDeep, freeze, typed_value
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
 from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.results.store.description import is_run_folder
@@ -224,7 +223,7 @@ def value_of(text: str) -> Any:
     if text == "nil":
         return None
     try:
-        return freeze(json.loads(text))
+        return freeze(typed_value(text))
     except (TooDeep, RecursionError) as error:
         raise BadRequest(f"--initial: the value is {TOO_DEEP}") from error
     except ValueError:

@@ -3,7 +3,6 @@
 import ast
 import csv
 import io
-import json
 from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Any, BinaryIO, NamedTuple
@@ -16,7 +15,7 @@ from splitbrain.experiments.measure.formats.lines import LINE_BYTES, chunks
 from splitbrain.experiments.measure.formats.notes import Notes
 from splitbrain.experiments.measure.formats.operations import rows_of
 from splitbrain.experiments.measure.formats.record_events import events_of
-from splitbrain.experiments.measure.formats.values import DEEPEST, TOO_DEEP, TooDeep, freeze
+from splitbrain.experiments.measure.formats.values import DEEPEST, TOO_DEEP, TooDeep, freeze, typed_value
 from splitbrain.experiments.text.decoding import is_deeper
 
 SEPARATORS = (",", ";", "\t", "|")
@@ -156,7 +155,7 @@ def value_of(cell: str) -> Any:
     if is_collection and len(cell) > DEEPEST and is_deeper(cell.encode(), DEEPEST + 1):
         raise TooDeep(f"a value is {TOO_DEEP}")
     try:
-        return json.loads(cell)
+        return typed_value(cell)
     except ValueError:
         pass
     try:

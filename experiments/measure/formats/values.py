@@ -1,7 +1,10 @@
 """Values of foreign histories as immutable ones: lists and sets become tuples, maps tuples of pairs."""
 
 import enum
+import json
+import re
 from collections.abc import Iterable, Mapping, Sequence
+from decimal import Context, Decimal
 from itertools import chain
 from typing import Any
 
@@ -25,10 +28,28 @@ class Truth(enum.Enum):
 SIMPLE = {int, str, float, type(None), msgspec.UnsetType, Truth}
 DEEPEST = 64  # limit on nesting; real histories have a depth of 3
 TOO_DEEP = f"nested deeper than {DEEPEST}"
+HEXADECIMAL_ID = re.compile(r"\d+[eE]\d+")  # programs print a float with a point, or with a sign before its exponent
 
 
 class TooDeep(ValueError):
     """A value is nested deeper than `DEEPEST`."""
+
+
+def typed_value(text: str) -> Any:
+    """Parse JSON in which people leave out the quotes around ids, as in a cell of a sheet. Raises ValueError."""
+    return _OF_TYPED_VALUES.decode(text)
+
+
+def _number_or_text(text: str) -> float | str:
+    """A float, unless the text is an id such as 12e4567, or the float would also stand for other numbers."""
+    if HEXADECIMAL_ID.fullmatch(text):
+        return text
+    number = float(text)
+    exact = Decimal(text, Context(traps=[]))  # NaN if the exponent is beyond even a decimal's
+    return number if Decimal(repr(number)) == exact else text
+
+
+_OF_TYPED_VALUES = json.JSONDecoder(parse_float=_number_or_text)
 
 
 def freeze(value: Any, depth: int = 0) -> Any:
