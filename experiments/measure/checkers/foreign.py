@@ -42,6 +42,7 @@ OF_LOGS = "kafka"  # the model whose transactions send records and poll them
 OF_KEYS = "linearizable"  # the model `kv`, for which transactions are split into their steps
 OF_LEVELS = ("list-append", "rw-register", "predicate")  # models that are judged by a level of isolation
 LEVEL_FIELDS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # the fields on levels in `--json`
+UNWRITTEN = ("never-written", "unwritten-read")  # the anomalies of reading a value that nobody wrote
 SHOWN = 40  # the longest `--initial` value that a note suggests, in characters
 UNSAID: Any = object()
 """No initial value was given."""
@@ -244,7 +245,7 @@ def _initial_value_notes(history: Columns, verdict: Verdict, model: str) -> list
     """A note if a value that was read but never written may be the initial one."""
     anomalies = verdict.evidence.get("anomalies", {})
     if not isinstance(anomalies, list):
-        is_unwritten = "never-written" in anomalies or "never-written" in anomalies.get("causal", ())
+        is_unwritten = any(kind in anomalies or kind in anomalies.get("causal", ()) for kind in UNWRITTEN)
         return ["if objects do not start empty, give the initial value with --initial VALUE"] if is_unwritten else []
     if not anomalies or not isinstance(_rules(model), KeyValue):
         return []

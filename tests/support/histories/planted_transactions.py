@@ -80,6 +80,7 @@ class Planter(NamedTuple):
     texts: str  # transactions, parted by `|`
     models: Sequence[str] = MODELS
     timing: str = "at once"  # or "in turn", or "in one process"
+    initial: Mapping[str, Any] = {}
 
     def __str__(self) -> str:
         return f"{self.kind}: {self.texts}"
@@ -117,9 +118,9 @@ PLANTERS = (
     Planter("incompatible-order", "read-committed", "x<1 | x<2 | x=1 | x=2", [LISTS]),
     Planter("cyclic-versions", "read-uncommitted", "x<1 x<2 | x=2,1", [LISTS]),
     Planter("cyclic-versions", "read-uncommitted", "x=1 x<2 | x=2 x<1", ON_REGISTERS),
-    Planter("unwritten-read", "read-committed", "x= | x=7"),
-    Planter("unwritten-read", "read-committed", "x<1 | y=1 z=", SINGLE),
-    Planter("unwritten-read", "read-committed", "*= | x=7", [PREDICATES]),
+    Planter("unwritten-read", "read-uncommitted", "x= | x=7"),
+    Planter("unwritten-read", "read-uncommitted", "x<1 | y=1 z=", SINGLE),
+    Planter("unwritten-read", "read-uncommitted", "*= | x=7", [PREDICATES]),
     Planter("future-read", "read-committed", "x=1 x<1"),
     Planter("internal", "read-atomic", "x<1 x="),
     Planter("internal", "read-atomic", "x<1 | x= x=1", SINGLE),
@@ -149,7 +150,7 @@ PLANTERS = (
     Planter("G-single-realtime", "strong-snapshot-isolation", "x<1 | x< | x<2 | *=", [PREDICATES], "in turn"),
     Planter("G-single-realtime", "strong-snapshot-isolation", "x<1 | x< | x<2 | x=", ON_REGISTERS, "in turn"),
     Planter("P1", "read-committed", "!x<1 | *=x1", [PREDICATES]),
-    Planter("P1", "read-committed", "x=7 | !x< | *=", [PREDICATES]),
+    Planter("P1", "read-committed", "x=7 | !x< | *=", [PREDICATES], initial={"x": 7}),
     Planter("P2", "repeatable-read", "x<1 | x=1 x<2 | *=x1 *=x2", [PREDICATES]),
     Planter("P2", "repeatable-read", "x<1 | x=1 x< | *=x1 *=", [PREDICATES]),
     Planter("P3", "snapshot-isolation", "x<1 | *= *=x1", [PREDICATES]),
@@ -173,26 +174,29 @@ def afterwards(model: str, at: int) -> list[Txn]:
 
 
 def assert_never_accused(check: Check, model: str, seed: int, levels: Sequence[str], **options: Any) -> None:
-    """A correct history is valid, whether its initial values are given or not."""
+    """A correct history is valid."""
     txns, initial = correct(seed, model, **options)
     for level in levels:
-        for given in ({}, {"initial": initial}):
-            verdict = check(history_of(txns), consistency=level, **given)
-            assert verdict.valid is True, (seed, level, verdict.reason)
-            assert level in certain(verdict.evidence["keeps"])
+        verdict = check(history_of(txns), consistency=level, initial=initial)
+        assert verdict.valid is True, (seed, level, verdict.reason)
+        assert level in certain(verdict.evidence["keeps"])
 
 
-def with_anomaly(planter: Planter, model: str, seed: int) -> Iterator[list[Txn]]:
-    """A correct history with an anomaly at a random time, and the same with later transactions on its keys."""
-    txns, _ = correct(seed, model, 12)
+def with_anomaly(planter: Planter, model: str, seed: int) -> Iterator[tuple[list[Txn], dict[str, Any]]]:
+    """A correct history with an anomaly at a random time, and the same with later transactions on its keys.
+
+    Each comes with its initial values.
+    """
+    txns, initial = correct(seed, model, 12)
+    initial |= planter.initial
     at = random.Random(seed).randrange(200)
-    yield [*txns, *planter.planted(model, at)]
-    yield [*txns, *planter.planted(model, at), *afterwards(model, at + 100)]
+    yield [*txns, *planter.planted(model, at)], initial
+    yield [*txns, *planter.planted(model, at), *afterwards(model, at + 100)], initial
 
 
 def assert_never_passed(check: Check, model: str, seed: int, planter: Planter) -> None:
     """A planted anomaly breaks its level and is named."""
-    for txns in with_anomaly(planter, model, seed):
-        verdict = check(history_of(txns), consistency=planter.level)
+    for txns, initial in with_anomaly(planter, model, seed):
+        verdict = check(history_of(txns), consistency=planter.level, initial=initial)
         assert verdict.valid is False, (seed, verdict.reason)
         assert planter.kind in verdict.evidence["counts"], (seed, verdict.evidence["counts"])

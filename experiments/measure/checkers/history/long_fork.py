@@ -30,11 +30,11 @@ class _Read(NamedTuple):
 def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_ns: int = 0) -> Verdict:
     """Two readers never see two independent writes in different orders.
 
-    Sound and complete for keys that are written once. A read of a key after a second write to it began gives unknown.
-    Values are micro-operations [f, key, value].
+    Sound and complete for keys that are written once. A read of a key after a second write to it began gives unknown,
+    and so does a read of a value that nobody wrote. Values are micro-operations [f, key, value].
 
     Args:
-        initial: what a key holds before it is written; needed only where the history lacks the write.
+        initial: what a key holds before it is written.
         clock_bound_ns: how far each clock may be off.
     """
     refuse_unknown(history, [(name,) for name in FUNCTIONS], "long-fork")
@@ -58,6 +58,7 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     unknown = "" if checked > 1 else "fewer than two reads were of several keys at once"
     if twice:
         unknown = f"{counted(len(twice), 'key')} written more than once, {next(iter(twice))!r} first"
+    unknown = _unwritten_read(history, writes, initial) or unknown
     method = "reads of the same keys, by what they saw"
     return verdict_of(
         {"long-fork": forks}, history=history, checked=checked, method=method, unknown=unknown, keys=len(writes)
@@ -74,6 +75,16 @@ def _writes_by_key(history: Sequence[Operation], clock_bound_ns: int) -> dict[An
             if kind in WRITES:
                 writes[key].append((operation.invoke_ns - 2 * clock_bound_ns, value))
     return writes
+
+
+def _unwritten_read(history: Sequence[Operation], writes: Mapping[Any, list[tuple[int, Any]]], initial: Any) -> str:
+    """The first read of a value that nobody wrote to its key, as a reason; empty if there is none."""
+    written = {(key, value) for key, of_key in writes.items() for _, value in of_key}
+    for index, operation in enumerate(history):
+        for key, value in _of_others(operation).items():
+            if value != initial and (key, value) not in written:
+                return f"{named(operation, index)} read {value!r} in {key!r}, which nobody wrote"
+    return ""
 
 
 def _of_others(operation: Operation) -> dict[Any, Any]:

@@ -18,7 +18,8 @@ def monotonic(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     """The value that reads of a key return never gets smaller, in real time and within each process.
 
     Sound and complete for that property: a case for each read that returned less than one that had ended before. None
-    counts as smaller than any value. An increment that returns a value counts as a read of it.
+    counts as smaller than any value. An increment that returns a value counts as a read of it. If a key is
+    changed only by writes and compares, a read of a value that none of them wrote gives unknown.
 
     Args:
         initial: the initial value; no read may be below it.
@@ -27,6 +28,7 @@ def monotonic(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     functions.refuse_unknown(history, (READS, OTHERS), "monotonic")
     decreases: list[dict[str, Any]] = []
     checked = keys = 0
+    unwritten = ""
     named_reads: dict[int, Operation] = {}  # a long history is not held in memory
     for _, operations in by_key(history):
         reads = [pair for pair in operations if _is_read(pair[1])]
@@ -34,9 +36,10 @@ def monotonic(history: Sequence[Operation], *, initial: Any = None, clock_bound_
             decreases += cases
             by_index = dict(reads)
             named_reads |= {index: by_index[index] for case in cases[:LISTED] for index in case["operations"]}
+        unwritten = unwritten or _unwritten_read(operations, initial)
         checked, keys = checked + len(reads), keys + bool(reads)
     method = "the largest value read before each read"
-    unknown = "" if checked else "nobody read anything"
+    unknown = unwritten if checked else "nobody read anything"
     return verdict_of(
         {"fell": decreases}, history=named_reads, checked=checked, method=method, unknown=unknown, keys=keys
     )
@@ -49,6 +52,29 @@ def _is_read(operation: Operation) -> bool:
     return (
         operation.outcome == "ok" and operation.function in READS and operation.return_ns is not None and not is_silent
     )
+
+
+def _unwritten_read(operations: Sequence[tuple[int, Operation]], initial: Any) -> str:
+    """The first read of a value that nobody wrote to the key, as a reason; empty if none is known.
+
+    A history without changes, or with increments or appends, does not list the values that the key may have.
+    """
+    changes = [operation for _, operation in operations if operation.function not in functions.READS]
+    if not changes or any(change.function not in (*functions.WRITES, *functions.COMPARES) for change in changes):
+        return ""
+    possible = {initial, None, *(_value_written(change) for change in changes if change.outcome != "fail")}
+    for index, operation in operations:
+        if _is_read(operation) and operation.result not in possible:
+            return f"{named(operation, index)} returned {operation.result!r}, which nobody wrote"
+    return ""
+
+
+def _value_written(change: Operation) -> Any:
+    match change.value:
+        case (_, new) if change.function in functions.COMPARES:
+            return new
+        case value:
+            return value
 
 
 def _below(reads: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:

@@ -7,7 +7,6 @@ import msgspec
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.checker import Checker
-from splitbrain.experiments.measure.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.measure.checkers.transactions.levels import LEVELS
 from splitbrain.experiments.measure.checkers.transactions.list_append import LIST_APPEND
 from splitbrain.experiments.measure.checkers.transactions.predicate import PREDICATE
@@ -51,7 +50,7 @@ def _is_list(value: Any) -> bool:
 def _level(name: str) -> Checker:
     """Build the checker for a level."""
 
-    def keeps(history: Sequence[Operation], *, clock_bound_ns: int = 0, initial: Any = INFERRED) -> Verdict:
+    def keeps(history: Sequence[Operation], *, clock_bound_ns: int = 0, initial: Any = None) -> Verdict:
         return checker_of(history)(history, consistency=name, clock_bound_ns=clock_bound_ns, initial=initial)
 
     def of_run(run: Recording) -> Verdict:

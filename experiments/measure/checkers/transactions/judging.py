@@ -46,7 +46,6 @@ def judge(
     method: str,
     steps: Callable[[int], Steps] | None = None,
     further: Callable[[Findings, str], Findings] | None = None,
-    notes: Sequence[str] = (),
 ) -> Verdict:
     """The verdict on one level. The evidence reports on the others.
 
@@ -54,7 +53,6 @@ def judge(
         anomalies: all anomalies other than cycles.
         steps: returns the micro-operations that pictures show for a transaction; by default those in `acts`.
         further: runs further searches for a level that anomalies and cycles do not decide.
-        notes: the assumptions that the history does not confirm.
     """
     requested = level_named(level)
     level = OF_SINGLE_OBJECTS.get(requested, requested)
@@ -74,7 +72,7 @@ def judge(
         keys=acts.keys,
         consistency=requested,
     )
-    verdict.evidence.update(evidence | ({"assumed": list(notes)} if notes else {}))
+    verdict.evidence.update(evidence)
     if verdict.valid is not False:
         return verdict
     smallest = bounded(violation_of(*_smallest(acts, cases, evidence["breaks"], level), acts.history))

@@ -26,11 +26,13 @@ class Level(NamedTuple):
 
 LEVELS: dict[str, Level] = {
     "read-uncommitted": Level(
-        (), ("G0", "duplicate-elements", "cyclic-versions", "own-write-unseen"), "writes are not interleaved"
+        (),
+        ("G0", "duplicate-elements", "cyclic-versions", "own-write-unseen", "unwritten-read"),
+        "writes are not interleaved",
     ),
     "read-committed": Level(
         ("read-uncommitted",),
-        ("G1a", "G1b", "G1c", "dirty-update", "incompatible-order", "unwritten-read"),
+        ("G1a", "G1b", "G1c", "dirty-update", "incompatible-order"),
         "no aborted or intermediate value is read",
     ),
     "monotonic-atomic-view": Level(("read-committed",), ("OTV",), "once an effect of a transaction is seen, all are"),

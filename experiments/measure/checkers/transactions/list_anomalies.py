@@ -10,11 +10,11 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.experiments.measure import numpy_later as np
-from splitbrain.experiments.measure.checkers.columns import NEVER_NS, OK
+from splitbrain.experiments.measure.checkers.columns import OK
 from splitbrain.experiments.measure.checkers.linearizable.explanation import show
 from splitbrain.experiments.measure.checkers.linearizable.models import UnusableModel
 from splitbrain.experiments.measure.checkers.transactions.descriptions import Case, case, show_key
-from splitbrain.experiments.measure.checkers.transactions.initial import INFERRED, by_key
+from splitbrain.experiments.measure.checkers.transactions.initial import by_key
 from splitbrain.experiments.measure.checkers.transactions.lists import Lists
 from splitbrain.experiments.measure.checkers.transactions.store import Ints, ranges
 
@@ -132,16 +132,13 @@ def intermediate_reads(lists: Lists) -> Iterator[Case]:
         yield case(description, writer, node, keys=[key])
 
 
-def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
+def unwritten_reads(lists: Lists, initial: Any = None) -> Iterator[Case]:
     """A read has an element that was neither appended nor initial, or lacks an initial element."""
     acts, reads, versions = lists.acts, lists.reads, lists.versions
+    sizes = np.zeros(acts.keys, np.int64)
+    yield from islice(_without_initial(lists, initial, sizes), MOST)
     unknown = (versions.row < 0) & ~versions.passed
-    if initial is INFERRED:
-        unknown &= ~inferred_elements(lists)
-    else:
-        sizes = np.zeros(acts.keys, np.int64)
-        yield from islice(_without_initial(lists, initial, sizes), MOST)
-        unknown &= np.arange(len(unknown)) - versions.first[versions.key] >= sizes[versions.key]
+    unknown &= np.arange(len(unknown)) - versions.first[versions.key] >= sizes[versions.key]
     for version in np.flatnonzero(unknown)[:MOST].tolist():
         code = int(versions.key[version])
         length = version - int(versions.first[code]) + 1
@@ -158,9 +155,9 @@ def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
     reads, given = lists.reads, by_key(initial, lists=True)
     if given is None and not isinstance(initial, tuple | list | None):
         raise UnusableModel(f"a list can't begin as {initial!r}; give a list, a map of lists, or null")
-    order = np.lexsort((reads.length, reads.key))
     if not initial:
         return
+    order = np.lexsort((reads.length, reads.key))
     for read in order[np.flatnonzero(np.diff(reads.key[order], prepend=-1))].tolist():
         node, (_, key, value) = int(reads.node[read]), lists.acts.step(reads.row[read])
         expected = tuple((initial if given is None else given.get(str(key))) or ())
@@ -171,30 +168,6 @@ def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
                 node,
                 keys=[key],
             )
-
-
-def inferred_elements(lists: Lists) -> NDArray[np.bool_]:
-    """Which versions are inferred to be initial: nobody appended them or any earlier one, and no read lacks them.
-
-    If some list starts empty, an element already appended to another list is excluded: it is more likely misplaced.
-    """
-    acts, reads, versions, appends = lists.acts, lists.reads, lists.versions, lists.appends
-    inferred: NDArray[np.bool_] = (versions.row < 0) & ~versions.passed
-    if not inferred.any():
-        return inferred
-    begin = versions.first[versions.key]
-    others = np.concatenate(([0], np.cumsum(~inferred)))
-    shortest = _sizes(lists)
-    np.minimum.at(shortest, reads.key, reads.length)
-    inferred &= (others[:-1] == others[begin]) & (np.arange(len(inferred)) - begin < shortest[versions.key])
-    if (reads.length == 0).any():
-        first_read = np.full(acts.keys, NEVER_NS)
-        np.minimum.at(first_read, reads.key, acts.history.return_ns[reads.node])
-        elements, began = acts.values[acts.begin[appends.row]], acts.history.invoke_ns[appends.node]
-        since = dict(zip(elements[::-1].tolist(), began[::-1].tolist(), strict=True))
-        for version in np.flatnonzero(inferred).tolist():
-            inferred[version] = since.get(int(versions.element[version]), NEVER_NS) > first_read[versions.key[version]]
-    return inferred
 
 
 def dirty_updates(lists: Lists) -> Iterator[Case]:

@@ -15,7 +15,6 @@ from splitbrain.experiments.measure.checkers.transactions.findings import (
     searched,
     with_writes_ordered,
 )
-from splitbrain.experiments.measure.checkers.transactions.initial import INFERRED, NOTE_ON_UNWRITTEN, note_on_inferred
 from splitbrain.experiments.measure.checkers.transactions.internal_consistency import contradictions
 from splitbrain.experiments.measure.checkers.transactions.judging import cycles_of, judge
 from splitbrain.experiments.measure.checkers.transactions.levels import DEFAULT, LEVELS, certain
@@ -34,7 +33,7 @@ def list_append(
     *,
     consistency: str = DEFAULT,
     clock_bound_ns: int = 0,
-    initial: Any = INFERRED,
+    initial: Any = None,
     as_maelstrom: bool = False,
 ) -> Verdict:
     """Transactions of `append` and `r` on lists satisfy an isolation level, by default strict serializability.
@@ -52,8 +51,7 @@ def list_append(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of all lists, or a map from key to list; None: empty. Without it, elements that
-            nobody appended are initial ones if they begin every read of their list.
+        initial: the initial value of all lists, or a map from key to list; None: empty.
         as_maelstrom: reading another transaction's append after one's own is only `internal`, as in Elle.
     """
     lists = lists_of(micro_ops_of(history, ("append", "r"), "list-append"))
@@ -72,9 +70,8 @@ def list_append(
         "lost-update": list(wrong.lost_updates(lists)),
     }
     cycles = cycles_of(lists.acts.history, list_edges(lists), clock_bound_ns)
-    notes = _assumed(lists, bool(anomalies["unwritten-read"])) if initial is INFERRED else []
     further = partial(_further, lists, clock_bound_ns)
-    return judge(lists.acts, anomalies, cycles, level=consistency, method=METHOD, further=further, notes=notes)
+    return judge(lists.acts, anomalies, cycles, level=consistency, method=METHOD, further=further)
 
 
 def _further(lists: Lists, clock_bound_ns: int, findings: Findings, level: str) -> Findings:
@@ -88,18 +85,6 @@ def _further(lists: Lists, clock_bound_ns: int, findings: Findings, level: str) 
         return findings
     _, key, value = lists.acts.step(twice[0])
     return findings.doubting(LEVELS, f"{show(value)} was appended to {show(key)} twice, so its writer is unknown")
-
-
-def _assumed(lists: Lists, has_unwritten: bool) -> list[str]:
-    """The notes on the initial elements that were inferred, and on those that were not."""
-    notes = [NOTE_ON_UNWRITTEN] if has_unwritten else []
-    inferred = wrong.inferred_elements(lists)
-    keys = lists.versions.key[inferred]
-    if len(keys):
-        _, key, _ = lists.acts.step(lists.reads.row[lists.reads.key == keys[0]][0])
-        elements = lists.acts.store.values.decode(lists.versions.element[inferred][keys == keys[0]])
-        notes.append(note_on_inferred(key, tuple(elements), len(set(keys.tolist()))))
-    return notes
 
 
 LIST_APPEND = Checker(

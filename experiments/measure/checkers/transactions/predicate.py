@@ -21,7 +21,7 @@ from splitbrain.experiments.measure.checkers.linearizable.models import BadOpera
 from splitbrain.experiments.measure.checkers.transactions.cycles import Cycles
 from splitbrain.experiments.measure.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.measure.checkers.transactions.gaps import Gap, Gaps, gaps_between
-from splitbrain.experiments.measure.checkers.transactions.initial import INFERRED, by_key
+from splitbrain.experiments.measure.checkers.transactions.initial import by_key
 from splitbrain.experiments.measure.checkers.transactions.levels import DEFAULT
 from splitbrain.experiments.measure.checkers.transactions.micro_ops import NAMES, micro_ops_of
 from splitbrain.experiments.measure.checkers.transactions.register_anomalies import (
@@ -48,7 +48,7 @@ class KeyView(NamedTuple):
 
 
 def predicate(
-    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
+    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = None
 ) -> Verdict:
     """Transactions with range reads satisfy an isolation level; predicate anomalies are counted.
 
@@ -68,8 +68,7 @@ def predicate(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
-            one value of a register that is read and never written is its initial one.
+        initial: the initial value of all registers, or a map from key to value; None: they start empty.
     """
     _refuse(history)
     history = sorted(history, key=attrgetter("invoke_ns"))  # like `Columns`, so that transaction numbers agree
@@ -90,7 +89,7 @@ def predicate(
         without_reported=partial(_without_reported, reported=reported),
         steps=lambda node: _steps(history[node]),
     )
-    return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
+    return judge_registers(registers, model, level=consistency)
 
 
 def _anomalies(changes: Mapping[str, list[Case]], registers: Registers) -> dict[str, list[Case]]:
@@ -152,12 +151,11 @@ def _only_registers(
     """
     single_steps = [_singles(operation)[0] for operation in history]
     written = {(key, value) for steps in single_steps for f, key, value in steps if f == "w"}
-    given = initial is not INFERRED and initial is not None
     special = {
         key
         for steps in single_steps
         for f, key, value in steps
-        if given or _deletes_or_reads_unwritten(f, key, value, written)
+        if initial is not None or _deletes_or_reads_unwritten(f, key, value, written)
     }
     expected = sorted(special | _given_keys(initial, history, special), key=_order)
     rewritten, lacked = [], []

@@ -15,12 +15,11 @@ from splitbrain.experiments.measure.checkers.transactions.findings import (
     with_writes_ordered,
 )
 from splitbrain.experiments.measure.checkers.transactions.graph import Edges
-from splitbrain.experiments.measure.checkers.transactions.initial import NOTE_ON_UNWRITTEN, note_on_inferred
 from splitbrain.experiments.measure.checkers.transactions.judging import Steps, cycles_of, judge
 from splitbrain.experiments.measure.checkers.transactions.levels import LEVELS, certain
 from splitbrain.experiments.measure.checkers.transactions.observed import of_registers
 from splitbrain.experiments.measure.checkers.transactions.register_edges import read_edges, register_edges
-from splitbrain.experiments.measure.checkers.transactions.registers import INITIAL, Registers
+from splitbrain.experiments.measure.checkers.transactions.registers import Registers
 from splitbrain.experiments.measure.checkers.transactions.serial_order import has_serial_order
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 
@@ -38,12 +37,8 @@ class RegisterModel(NamedTuple):
     steps: Callable[[int], Steps] | None = None  # the micro-operations that pictures show for a transaction
 
 
-def judge_registers(registers: Registers, model: RegisterModel, *, level: str, inferred: bool) -> Verdict:
-    """The verdict on one level.
-
-    Args:
-        inferred: whether the initial values were inferred rather than given.
-    """
+def judge_registers(registers: Registers, model: RegisterModel, *, level: str) -> Verdict:
+    """The verdict on one level."""
     edges = register_edges(registers, model.clock_bound_ns)
 
     def further(findings: Findings, level: str) -> Findings:
@@ -59,7 +54,6 @@ def judge_registers(registers: Registers, model: RegisterModel, *, level: str, i
         method=model.method,
         steps=model.steps,
         further=further,
-        notes=_assumed(registers) if inferred else (),
     )
 
 
@@ -115,13 +109,3 @@ def _searched(registers: Registers, model: RegisterModel, findings: Findings, le
     if level in SEARCHES and level not in certain(findings.kept()):
         findings = searched(findings, level, partial(observed, gaps=True))
     return findings
-
-
-def _assumed(registers: Registers) -> list[str]:
-    """The notes on the initial values that were inferred, and on those that were not."""
-    notes = [NOTE_ON_UNWRITTEN] if registers.wrong.get("unwritten-read") else []
-    if registers.at_first:
-        read = next(read for read in registers.reads if read.writer == INITIAL and read.value is not None)
-        _, key, value = registers.acts.step(read.row)
-        notes.append(note_on_inferred(key, value, len(registers.at_first)))
-    return notes

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.checkers.linearizable.explanation import sho
 from splitbrain.experiments.measure.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.measure.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.measure.checkers.transactions.gaps import NO_GAPS, Gaps
-from splitbrain.experiments.measure.checkers.transactions.initial import INFERRED, by_key
+from splitbrain.experiments.measure.checkers.transactions.initial import by_key
 from splitbrain.experiments.measure.checkers.transactions.micro_ops import MicroOps
 from splitbrain.experiments.measure.checkers.transactions.store import NOTHING, READ
 
@@ -86,17 +86,17 @@ class _Step(NamedTuple):
 
 def registers_of(
     acts: MicroOps,
-    initial: Any = INFERRED,
+    initial: Any = None,
     *,
     clock_bound_ns: int = 0,
-    lacked: Container[int] | None = None,
+    lacked: Container[int] = (),
     dirty_writes: bool = False,
 ) -> Registers:
     """The registers of a history. Raises BadOperation if one holds a list.
 
     Args:
         initial: the initial value of all registers, or a map from key to value; None: they start empty.
-        lacked: the rows that represent a key that a range did not return; None if the model has no ranges.
+        lacked: the rows that represent a key that a range did not return.
         dirty_writes: whether another transaction's write may hide one's own, which is then no `own-write-unseen`.
     """
     return _RegistersBuilder(acts, clock_bound_ns, lacked).registers(initial, dirty_writes)
@@ -127,9 +127,9 @@ def _steps(acts: MicroOps) -> list[_Step]:
 class _RegistersBuilder:
     """Builds `Registers` by scanning the micro-operations in order."""
 
-    def __init__(self, acts: MicroOps, clock_bound_ns: int, lacked: Container[int] | None) -> None:
+    def __init__(self, acts: MicroOps, clock_bound_ns: int, lacked: Container[int]) -> None:
         self.acts, self.steps, self.clock_bound_ns = acts, _steps(acts), clock_bound_ns
-        self.has_ranges, self.lacked = lacked is not None, lacked or ()
+        self.lacked = lacked
         self.writers: dict[tuple[int, Any], list[_Step]] = defaultdict(list)
         self.failed: dict[tuple[int, Any], _Step] = {}
         self.writes: dict[tuple[int, int], Write] = {}  # (key, transaction) -> its last write
@@ -172,42 +172,17 @@ class _RegistersBuilder:
 
     def _given(self, initial: Any) -> dict[int, Any]:
         """The code of the initial value of each key that has one."""
+        if initial is None:
+            return {}
         given, decode = by_key(initial), self.acts.store.values.decode_one
         codes = {decode(code): code for code in {step.value for step in self.steps} if code is not None}
         rows = {step.key: step.row for step in self.steps}
         values = {key: initial if given is None else given.get(str(self.acts.step(rows[key])[1])) for key in rows}
         return {key: codes.get(value, NOWHERE) for key, value in values.items() if value is not None}
 
-    def _inferred(self) -> dict[int, Any]:
-        """Infer each key's initial value: the value that was read and that no write explains, if there is exactly one.
-
-        If some register starts empty, a value already written to another register is excluded: it is more likely
-        misplaced. This rule is not used with ranges, since a table always lacks some keys.
-        """
-        unexplained: dict[int, dict[Any, int]] = defaultdict(dict)  # key -> value -> its first reader
-        for step in self.steps:
-            if step.is_read and step.outcome == OK:
-                written = self.writers.get((step.key, step.value))
-                if written and (step.value is not None or written[0].node <= self._last_begun[step.node]):
-                    continue
-                if step.value is None or (step.key, step.value) not in self.failed:
-                    unexplained[step.key].setdefault(step.value, step.node)
-        for key, values in unexplained.items():
-            aborted = self.failed.get((key, None))
-            if len(values) == 2 and None in values and aborted and aborted.node <= self._last_begun[values[None]]:
-                del values[None]
-        alone = {key: next(iter(values.items())) for key, values in unexplained.items() if len(values) == 1}
-        alone = {key: pair for key, pair in alone.items() if pair[0] is not None}
-        if alone and not self.has_ranges and any(None in values for values in unexplained.values()):
-            first = {step.value: step.node for step in reversed(self.steps) if not step.is_read}
-            alone = {
-                key: pair for key, pair in alone.items() if first.get(pair[0], self.nodes) > self._last_begun[pair[1]]
-            }
-        return {key: value for key, (value, _) in alone.items()}
-
     def registers(self, initial: Any, dirty_writes: bool) -> Registers:
         """Resolve the writer of every read, and collect the anomalies found on the way."""
-        self.at_first = self._inferred() if initial is INFERRED else self._given(initial)
+        self.at_first = self._given(initial)
         reads: list[Read] = []
         seen: dict[int, Any] = {}  # within this transaction: key -> the value that the next read must return
         own: dict[int, Any] = {}  # key -> the value that it wrote last

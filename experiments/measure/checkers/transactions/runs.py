@@ -1,6 +1,7 @@
 """Applies a checker of transactions to a run."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -25,9 +26,9 @@ def at_level(check: Callable[..., Verdict], history: Sequence[Operation], run: R
 
 def _isolation(check: Callable[..., Verdict], history: Sequence[Operation], run: Recording, level: str) -> Verdict:
     """The verdict on isolation alone. Programs follow Maelstrom's protocol, and Elle's levels."""
-    if not any(model in PROGRAM_MODELS for model in run.models.values()):
-        return check(history, consistency=level, clock_bound_ns=run.clock_bound_ns)
-    verdict = check(history, consistency=level, clock_bound_ns=run.clock_bound_ns, initial=None, as_maelstrom=True)
+    if any(model in PROGRAM_MODELS for model in run.models.values()):
+        check = partial(check, as_maelstrom=True)
+    verdict = check(history, consistency=level, clock_bound_ns=run.clock_bound_ns)
     if verdict.valid is False and verdict.violations[0].property == "unwritten-read":
         return replace(verdict, reason=f"{verdict.reason}; a key that does not exist must be read as null")
     return verdict

@@ -8,7 +8,6 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.checker import Checker
 from splitbrain.experiments.measure.checkers.transactions import register_anomalies as wrong
 from splitbrain.experiments.measure.checkers.transactions.descriptions import Case
-from splitbrain.experiments.measure.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.measure.checkers.transactions.levels import DEFAULT, level_named
 from splitbrain.experiments.measure.checkers.transactions.micro_ops import micro_ops_of
 from splitbrain.experiments.measure.checkers.transactions.register_judging import (
@@ -29,7 +28,7 @@ def rw_register(
     *,
     consistency: str = DEFAULT,
     clock_bound_ns: int = 0,
-    initial: Any = INFERRED,
+    initial: Any = None,
     as_maelstrom: bool = False,
 ) -> Verdict:
     """Transactions of `r` and `w` on registers satisfy an isolation level, by default strict serializability.
@@ -46,8 +45,7 @@ def rw_register(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
-            one value of a register that is read and never written is its initial one.
+        initial: the initial value of all registers, or a map from key to value; None: they start empty.
         as_maelstrom: reading another transaction's write after one's own is only `internal`, as in Elle, and a check
             of read-committed or read-uncommitted judges no stronger level.
     """
@@ -56,7 +54,7 @@ def rw_register(
     model = RegisterModel(METHOD, _anomalies, clock_bound_ns)
     if as_maelstrom and level_named(consistency) in WEAK_LEVELS and initial is None and not registers.ambiguous:
         return judge_weak_level(registers, model, level=consistency)
-    return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
+    return judge_registers(registers, model, level=consistency)
 
 
 def _anomalies(registers: Registers) -> dict[str, list[Case]]:

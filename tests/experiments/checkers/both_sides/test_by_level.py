@@ -12,8 +12,8 @@ from splitbrain.experiments.measure.checkers.transactions.levels import certain,
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize("level", NAMED)
 def test_a_correct_history_is_valid(level: str, model: str) -> None:
-    txns, _ = correct(list(NAMED).index(level), model)
-    assert CHECKERS[level].function(history_of(txns)).valid is True
+    txns, initial = correct(list(NAMED).index(level), model)
+    assert CHECKERS[level].function(history_of(txns), initial=initial).valid is True
 
 
 @pytest.mark.parametrize(
@@ -24,5 +24,5 @@ def test_an_anomaly_that_the_level_forbids_is_invalid(level: str, model: str) ->
     forbidden = [one for one in planters(model) if level_named(one.level) in certain([level])]
     assert forbidden
     for seed, planter in enumerate(one for one in forbidden if model != PREDICATES or "*" in one.texts):
-        *_, txns = with_anomaly(planter, model, seed)
-        assert CHECKERS[level].function(history_of(txns)).valid is False, planter
+        *_, (txns, initial) = with_anomaly(planter, model, seed)
+        assert CHECKERS[level].function(history_of(txns), initial=initial).valid is False, planter

@@ -19,7 +19,7 @@ def txns(history: History, *steps: tuple[tuple[str, str, Any], ...]) -> History:
 def test_a_correct_history_is_valid() -> None:
     for seed in SEEDS:
         history, initial = once_written_history(seed)
-        assert long_fork(history).valid is True, seed
+        assert long_fork(history, initial=initial).valid is True, seed
         assert long_fork(txns(history, (("w", "p", None),)), initial=initial).valid is True, seed
 
 
@@ -41,9 +41,9 @@ def test_reads_after_a_delete_are_no_fork_and_are_not_passed() -> None:
 
 
 def test_readers_of_their_own_writes_are_no_fork() -> None:
-    history, _ = once_written_history(0)
-    skew = ((("w", own, 1), ("r", own, 1), ("r", other, None)) for own, other in ("xy", "yx"))
-    assert long_fork(txns(history, *skew)).valid is True
+    history, initial = once_written_history(0)
+    skew = ((("w", own, 1), ("r", own, 1), ("r", other, initial)) for own, other in ("xy", "yx"))
+    assert long_fork(txns(history, *skew), initial=initial).valid is True
 
 
 def test_each_anomaly_that_the_checker_names_has_a_planter() -> None:

@@ -32,4 +32,4 @@ def test_a_lost_update_breaks_all_levels_but_the_lowest() -> None:
 
 
 def test_lists_that_were_only_read_are_known_as_lists() -> None:
-    assert CHECKERS["serializable"].function(history_of(at_once("y=", "x=1,2"))).valid is True
+    assert CHECKERS["serializable"].function(history_of(at_once("y=", "x=1,2")), initial={"x": (1, 2)}).valid is True

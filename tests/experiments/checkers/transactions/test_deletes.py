@@ -17,8 +17,8 @@ def txns(texts: str, timing: str = "at once", at: int = 0, model: str = PREDICAT
 
 def test_a_row_that_comes_back_in_a_range_is_a_phantom() -> None:
     history = history_of([*txns("x=7 x<"), *txns("*= *=x5 | x= x<5", at=50)])
-    assert predicate(history, consistency="repeatable-read").valid is True
-    assert predicate(history, consistency="snapshot-isolation").valid is False
+    assert predicate(history, consistency="repeatable-read", initial={"x": 7}).valid is True
+    assert predicate(history, consistency="snapshot-isolation", initial={"x": 7}).valid is False
 
 
 @pytest.mark.parametrize("level", ["serializable", "strict-serializable"])
@@ -52,6 +52,6 @@ def test_sources_that_were_not_all_tried_give_unknown(monkeypatch: pytest.Monkey
 @pytest.mark.parametrize("snapshots", [False, True])
 @pytest.mark.parametrize("model", [REGISTERS, PREDICATES])
 def test_a_long_correct_history_with_many_deletes_is_decided(model: str, snapshots: bool) -> None:
-    history = history_of(correct(0, model, 500, snapshots=snapshots)[0])
+    transactions, initial = correct(0, model, 500, snapshots=snapshots)
     level = "snapshot-isolation" if snapshots else "strict-serializable"
-    assert predicate(history, consistency=level).valid is True
+    assert predicate(history_of(transactions), consistency=level, initial=initial).valid is True

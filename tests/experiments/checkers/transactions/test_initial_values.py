@@ -1,4 +1,4 @@
-"""Which values count as initial ones, and the note for each that is inferred."""
+"""Which values count as initial ones."""
 
 import json
 from pathlib import Path
@@ -12,6 +12,7 @@ from support.histories.transactions import history_of
 from splitbrain.experiments.cli.check import check
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.checkers.linearizable.models import UnusableModel
+from splitbrain.experiments.measure.checkers.transactions.levels import MAIN_LEVELS
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 
@@ -20,18 +21,17 @@ def judged(model: str, texts: str, **options: Any) -> Verdict:
 
 
 @pytest.mark.parametrize("model", MODELS)
-def test_an_inferred_initial_value_has_a_note_and_a_given_one_has_none(model: str) -> None:
-    inferred = judged(model, "x=7 y= | x=7")
-    assert inferred.valid is True
-    assert "in 'x' was read but never written" in inferred.evidence["assumed"][0]
-    given = judged(model, "x=7 y= | x=7", initial=(("x", (7,) if model == LISTS else 7),))
-    assert (given.valid, "assumed" in given.evidence) == (True, False)
-    assert "assumed" not in judged(model, "x<7 y= | x=7").evidence
+def test_a_value_that_nobody_wrote_passes_only_as_a_given_initial_one(model: str) -> None:
+    assert judged(model, "x=7 y= | x=7").valid is False
+    assert judged(model, "x=7 y= | x=7", initial=(("x", (7,) if model == LISTS else 7),)).valid is True
+    assert judged(model, "x<7 y= | x=7").valid is True
 
 
 @pytest.mark.parametrize("model", MODELS)
-def test_nothing_is_inferred_where_keys_are_said_to_start_empty(model: str) -> None:
-    assert set(judged(model, "x=7", initial=None).evidence["counts"]) == {"unwritten-read"}
+def test_a_value_that_nobody_wrote_violates_every_level(model: str) -> None:
+    for level in MAIN_LEVELS:
+        verdict = judged(model, "x=7", consistency=level)
+        assert (verdict.valid, set(verdict.evidence["counts"])) == (False, {"unwritten-read"}), level
 
 
 @pytest.mark.parametrize(
@@ -48,18 +48,16 @@ def test_a_list_can_not_begin_as_a_number() -> None:
 
 
 @pytest.mark.parametrize("model", [LISTS, REGISTERS])
-def test_a_value_of_another_key_is_initial_only_if_it_was_written_later_or_no_key_starts_empty(model: str) -> None:
-    assert judged(model, "x<1 | y=1 z=").valid is False
-    assert judged(model, "y=1 z= | x<1").valid is True
-    assert judged(model, "x<1 | y=1").valid is True
+def test_a_value_of_another_key_is_no_initial_one(model: str) -> None:
+    assert judged(model, "x<1 | y=1").valid is False
 
 
-def test_the_command_prints_the_note_and_takes_null_for_empty(tmp_path: Path) -> None:
+def test_the_command_names_the_option_for_initial_values(tmp_path: Path) -> None:
     file = tmp_path / "h.jsonl"
     file.write_text('{"client": 0, "f": "txn", "call": 0, "return": 5, "value": [["r", "x", 7]]}\n')
-    inferred, empty, given = (
+    unsaid, empty, given = (
         json.loads(CliRunner().invoke(check, [str(file), "--model", REGISTERS, "--json", *more]).stdout)
         for more in ((), ("--initial", "null"), ("--initial", '{"x": 7}'))
     )
-    assert [one["valid"] for one in (inferred, empty, given)] == [True, False, True]
-    assert "--initial null" in inferred["notes"][0]
+    assert [one["valid"] for one in (unsaid, empty, given)] == [False, False, True]
+    assert "--initial VALUE" in unsaid["notes"][0]

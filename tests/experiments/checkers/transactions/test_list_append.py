@@ -52,7 +52,7 @@ UNKNOWN = Txn(steps_of("x+2"), "info")
         (at_once("x+1", "x=1 x="), {"internal", "G-single"}, {"read-atomic", "consistent-view", "repeatable-read"}),
         (at_once("x+3 x="), {"internal", "own-write-unseen"}, {"read-uncommitted"}),
         (at_once("x=1 x+1"), {"future-read"}, {"read-committed"}),
-        (at_once("x+1", "x=1,7"), {"unwritten-read"}, {"read-committed"}),
+        (at_once("x+1", "x=1,7"), {"unwritten-read"}, {"read-uncommitted"}),
         (in_turn("x+1", "x+2", "x=1", "x=1,2"), {"G-single-realtime"}, {"strong-snapshot-isolation"}),
         (
             in_turn("x+1", "x+2", "x=1", "x=1,2", processes=(0, 1, 1, 2)),
@@ -72,7 +72,7 @@ def test_each_anomaly_is_found_by_its_name(txns: list[Txn], kinds: set[str], bre
     "txns",
     [
         at_once("x= x+1 x+2", "x=1,2"),  # one transaction may write twice over what it read
-        at_once("y=5,6 x+3 x=3 x+4 x=3,4"),  # what stood there at first is known to nobody
+        at_once("y= x+3 x=3 x+4 x=3,4"),
         at_once("x=", "x+1", "x+2"),  # no order of what nobody read
         [Txn(steps_of("x+2 y="), "info"), *at_once("x+1 y+1", "x=1,2 y=1")],  # nobody knows what it read
     ],

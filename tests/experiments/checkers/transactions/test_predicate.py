@@ -58,11 +58,6 @@ def read(*pairs: Any, between: tuple[str, str] = ALL) -> Any:
             {"G2-item": 1, "lost-update": 1},
             ["read-committed"],
         ),
-        (  # what a range returned was read as any other key
-            [of(read(("b", 1), between=("a", "c")), ("r", "x", 2)), of(("r", "b", 1), ("w", "b", 2), ("w", "x", 2))],
-            {"G-single": 1},
-            ["read-committed"],
-        ),
         (  # two readers that each miss in a range what the other one saw
             [of(("w", "b", 1)), of(("w", "m", 2)), of(read(("b", 1))), of(read(("m", 2)))],
             {"predicate-G-nonadjacent": 1},
@@ -85,6 +80,14 @@ def test_anomalies_of_predicates_are_counted(txns: list[Txn], counts: dict[str, 
     assert verdict.evidence["counts"] == counts
     assert verdict.evidence["keeps"] == keeps
     assert verdict.valid is (not counts)
+
+
+def test_what_a_range_returned_was_read_as_any_other_key() -> None:
+    reader = of(read(("b", 1), between=("a", "c")), ("r", "x", 2))
+    writer = of(("r", "b", 1), ("w", "b", 2), ("w", "x", 2))
+    verdict = predicate(history_of([reader, writer]), initial={"b": 1})
+    assert verdict.valid is False
+    assert (verdict.evidence["counts"], verdict.evidence["keeps"]) == ({"G-single": 1}, ["read-committed"])
 
 
 def test_a_range_whose_answer_is_missing_lacks_nothing() -> None:

@@ -33,17 +33,12 @@ def judged(txns: list[Txn], level: str = "strict-serializable", **options: objec
         (at_once("x:=1 x:=2", "x=1"), {"G1b", "G-single"}, {"read-committed"}),
         (at_once("x:=1 y=1", "y:=1 x=1"), {"G1c"}, {"read-committed"}),
         (at_once("x= y=1", "y:=1 x:=2"), {"G-single"}, {"consistent-view", "repeatable-read"}),
-        (at_once("y=1 x:=1 y:=2", "x=1 y=1"), {"G-single"}, {"consistent-view", "repeatable-read"}),
         # Nobody read x before writing it: yet the second writer had seen the first, and the reader the second.
         (at_once("x:=1 z:=1", "z=1 x:=2 y:=1", "y=1 x=1"), {"G-single"}, {"consistent-view", "repeatable-read"}),
-        (at_once("x=1 y=1", "x=1 y:=2", "y=1 x:=2"), {"G2-item"}, {"repeatable-read"}),
-        (at_once("x=0 x:=1", "x=0 x:=2"), {"lost-update", "G2-item"}, {"cursor-stability", "ROLA"}),
         (at_once("x=1 x:=2", "x=2 x:=1"), {"cyclic-versions", "G0", "G1c"}, {"read-uncommitted"}),
-        (at_once("x=1 x:=2 x=1"), {"internal", "own-write-unseen"}, {"read-uncommitted"}),
         (at_once("x=1 x:=1"), {"future-read"}, {"read-committed"}),
-        (at_once("x=", "x=7"), {"unwritten-read"}, {"read-committed"}),
+        (at_once("x=", "x=7"), {"unwritten-read"}, {"read-uncommitted"}),
         (in_turn("x:=1", "x:=2", "x=1"), {"G-single-realtime"}, {"strong-snapshot-isolation"}),
-        (in_turn("x:=1", "x=2"), {"G-single-realtime"}, {"strong-snapshot-isolation"}),  # 2 stood there at first
     ],
 )
 def test_each_anomaly_is_found_by_its_name(txns: list[Txn], kinds: set[str], breaks: set[str]) -> None:
@@ -54,10 +49,25 @@ def test_each_anomaly_is_found_by_its_name(txns: list[Txn], kinds: set[str], bre
 
 
 @pytest.mark.parametrize(
+    ("txns", "initial", "kinds", "breaks"),
+    [
+        (at_once("y=1 x:=1 y:=2", "x=1 y=1"), {"y": 1}, {"G-single"}, {"consistent-view", "repeatable-read"}),
+        (at_once("x=1 y=1", "x=1 y:=2", "y=1 x:=2"), 1, {"G2-item"}, {"repeatable-read"}),
+        (at_once("x=0 x:=1", "x=0 x:=2"), 0, {"lost-update", "G2-item"}, {"cursor-stability", "ROLA"}),
+        (at_once("x=1 x:=2 x=1"), 1, {"internal", "own-write-unseen"}, {"read-uncommitted"}),
+        (in_turn("x:=1", "x=2"), 2, {"G-single-realtime"}, {"strong-snapshot-isolation"}),
+    ],
+)
+def test_anomalies_with_initial_values_are_found_by_their_names(txns, initial, kinds, breaks):
+    verdict = judged(txns, initial=initial)
+    assert (set(verdict.evidence["anomalies"]), set(verdict.evidence["breaks"])) == (kinds, breaks)
+
+
+@pytest.mark.parametrize(
     "txns",
     [
         at_once("x:=1 y:=2", "x:=2 y:=1"),  # perhaps a cycle of writes, but nobody saw it
-        at_once("y=2 x:=2 x=2 x:=1 x=1"),
+        at_once("y= x:=2 x=2 x:=1 x=1"),
         at_once("x:=1", "x:=2", "x=1", "x=2"),
     ],
 )
@@ -67,7 +77,7 @@ def test_where_an_order_is_possible_nothing_is_claimed(txns: list[Txn]) -> None:
 
 def test_the_first_value_can_be_told() -> None:
     txns = at_once("x=0 x:=1", "x=")
-    assert judged(txns).valid is False
+    assert judged(txns, initial=0).valid is False
     assert judged(at_once("x=0 x:=1", "x=0"), initial=0).valid is True
     assert set(judged(at_once("x=5"), initial=0).evidence["anomalies"]) == {"unwritten-read"}
 
