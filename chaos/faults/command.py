@@ -27,7 +27,7 @@ class Command(Fault, kw_only=True, frozen=True):
     run: str  # the command, for `sh -e`
     at_heal: str = ""  # the command for the heal
     timeout_ns: DurationNs = 30 * SECOND  # each command is killed after this time
-    may_stop: Literal["all", "nodes", "nobody"] = "all"  # the servers that it may stop or remove
+    may_stop: Literal["all", "nodes", "nobody"] = "nodes"  # the servers that it may stop or remove
     stop_within_ns: DurationNs = 3 * SECOND  # how long after each command these may still fail; then only exit cleanly
 
     def problems(self) -> list[tuple[str, str]]:

@@ -14,6 +14,7 @@ from splitbrain.actors.real.events import (
     ShellStarted,
     StopAllowed,
 )
+from splitbrain.chaos.faults.command import Command
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.real_primitives import FAULT_OF, UnsupportedPrimitive, check_impairments
@@ -96,6 +97,15 @@ def test_the_bootstrap_of_a_built_in_server_is_the_users_code(tmp_path):
     lines = []
     with running_code_of(tmp_path, say=lines.append):
         assert lines == ["executing the bootstrap command: 'a'"]
+
+
+@pytest.mark.parametrize(
+    ("keys", "excused"), [({}, (1,)), ({"may_stop": "all"}, (0, 1, 2)), ({"may_stop": "nobody"}, ())]
+)
+def test_a_command_may_stop_only_its_own_servers_unless_it_says_otherwise(keys, excused):
+    control = Mock(topology=Mock(servers=range(3)))
+    Command(nodes=("n2",), run="true", **keys).inject(control, lambda _: (1,), Mock())
+    assert control.shell.run.call_args.kwargs["may_stop"] == excused
 
 
 def test_stops_are_allowed_before_any_command_starts():
