@@ -21,7 +21,10 @@ from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.answer.more_seeds import Options
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
 from splitbrain.experiments.compare.sides.pairing import NewestRuns
+from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.filters import NO_FILTER
+from splitbrain.experiments.results.store.index import entries
+from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.views.designs.document import document_of
@@ -59,7 +62,8 @@ FLAGS = {"every": "--all", "labels": "--labels", "pool": "--pool"}  # those that
     "--fail-on",
     type=click.Choice(FAIL_ON),
     help="Exit with 1 if a check, a named metric or a group of users got worse, or changed, or probably did; or a run "
-    "is lost. `undecided` is like `worse`, but also exits with 1 if the runs don't rule that out.",
+    "is lost; or something was not compared; or the runs differ and have fewer than three seeds. `undecided` is like "
+    "`worse`, but also exits with 1 if noise leaves a loss open.",
 )
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print Markdown.")
 @click.option("--junit", "junit_file", type=click.Path(path_type=Path, dir_okay=False), help="Write a JUnit file too.")
@@ -98,6 +102,8 @@ def compare(
     warn_of_ending(junit_file, "junit")
     filters = filter_in(shown)
     is_bare = not names and filters == NO_FILTER
+    if fail_on and not names and not is_bare:
+        _refuse_unreadable_runs(store)
     sides, lost = select_sides(
         store, [last_group(store)] if is_bare else names, filters, group_by=group_by, baseline=baseline
     )
@@ -108,6 +114,7 @@ def compare(
         raise BadRequest(f"the runs that match are all of one design{part}; see it with `splitbrain show {group}`")
     if len(sides) == 1 and is_bare and group_by is None and not lost:
         raise nothing_to_compare(store, sides[0].runs[0])
+    verify_ended_runs(run for side in sides for run in side.runs)
     full, requested = shown.get("full", False), bool(shown["metrics"] or shown["every"] or shown["labels"])
     comparison = compare_sides(
         sides,
@@ -147,6 +154,13 @@ def compare(
 
     document = document_of(comparison, fail_on, options) if _wants_json() else {}
     return Answer(document, view, NOT_OK if gate and not gate.ok else OK)
+
+
+def _refuse_unreadable_runs(store: Path) -> None:
+    """Raise StoreError if the store has a run that can't be read. It may match the filters, and be the worse one."""
+    for entry in entries(store):
+        if entry.state == "unreadable":
+            raise StoreError(entry.problem)
 
 
 def _wants_json() -> bool:

@@ -1,5 +1,6 @@
 """`splitbrain show`: how a run went, with all its metrics."""
 
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,7 @@ from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.define.plan.actors import event_types
 from splitbrain.experiments.define.selection import Selection, only_name
 from splitbrain.experiments.results.calm_runs import calm_runs_of, measured_in_group, with_harms_of
-from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries, stored_evidence
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 from splitbrain.experiments.results.store import StoredRun, StoreError
@@ -23,7 +24,7 @@ from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.views.terminal.group_answer import run_document
-from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, store_option
+from splitbrain.experiments.views.terminal.output import Answer, answering, incomplete, is_json_output, store_option
 from splitbrain.experiments.views.terminal.run_view import print_metrics, run_view
 
 
@@ -58,6 +59,26 @@ def show(
     variant, scenario = only_name("--variant", variant), only_name("--scenario", scenario)
     run = last_group(store) if run is None else run
     group = find_runs(store, run)
+    answer = _answer(run, group, labels=labels, variant=variant, scenario=scenario, markdown=markdown)
+    return incomplete(answer, list(_lost_requests(group)))
+
+
+def _lost_requests(runs: Sequence[StoredRun]) -> Iterator[str]:
+    """The damaged file of each run whose requests can't be shown. A run keeps them in its evidence too."""
+    from splitbrain.experiments.results.store.verified import verify_ended_runs  # lazy: it loads the tables' readers
+
+    for run in runs:
+        try:
+            verify_ended_runs([run])
+        except StoreError as error:
+            if stored_evidence(run.path) is None:
+                yield str(error)
+
+
+def _answer(
+    run: str, group: list[StoredRun], *, labels: bool, variant: str | None, scenario: str | None, markdown: bool
+) -> Answer:
+    """The run, the cell or the group that the options select among the runs that have this name."""
     is_cell = variant is not None or scenario is not None
     if len(group) == 1 and not (lacks_others(group[0], run) or is_cell or markdown):
         return _run(_against_calm(group[0]), labels=labels)

@@ -38,6 +38,8 @@ def tested_comparison(all_pairs: AllPairs, scope: Scope) -> Comparison:
             in_cells=all_pairs.in_shared_cells,
             metrics=() if scope.judges_users else scope.shown,
         )
+        if notes_on_unreadable_runs:
+            gaps = {letter: (*notes_on_unreadable_runs, *gaps.get(letter, ())) for letter in all_pairs.whole}
         return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(notes_on_unreadable_runs))
 
     # The gaps depend on `in_shared_cells`, since a run in a shared cell needs no partner. The cache keeps no ids of

@@ -81,7 +81,8 @@ def test_a_group_that_lacks_runs_is_not_judged_as_a_whole(file, tmp_path, remove
     compared = splitbrain(
         "compare", first, "@last-group", "--fail-on", "worse", "--metric", "availability", store=store
     )
-    assert (compared.code, lacks in compared.out) == (int(not is_whole), not is_whole)
+    assert ("gate failed: runs are missing" in compared.out, lacks in compared.out) == (not is_whole, not is_whole)
+    assert compared.code == 1  # a single seed fails the gate too
     assert splitbrain("compare", first, first, "--json", store=store).document["lost"] == []
 
 

@@ -51,6 +51,7 @@ def gaps_by_side(
         letter = other.side.letter
         both = (baseline.side, other.side)
         judged = [row for part in parts for row in part.judged if row.of == letter]
+        judged = _without_passed_invariants(judged, (*baseline.runs, *other.runs))
         pair_by_point = {point: pairs[letter] for point, pairs in points.items() if letter in pairs}
         lines = (
             *missing_partners(baseline, other, matched[letter], in_cells),
@@ -58,6 +59,7 @@ def gaps_by_side(
             *late_machine((baseline, other), explains_change=letter in letters_with_lag_changes),
             *unequal_faults({point: {letter: pair} for point, pair in pair_by_point.items()}),
             *missing_checks(both, judged),
+            *missing_metrics(both, parts, metrics),
             *missing_deliveries(*both, matched[letter], tables),
             *unmeasured_faults(*both, pair_by_point.values(), tables),
             *unjudged_anomalies(other.side, pair_by_point.values(), metrics),
@@ -148,6 +150,23 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
             yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"
         if names := sorted(lacking & ONLY_ON_TROUBLE):
             yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
+
+
+def _without_passed_invariants(judged: Sequence[JudgedRow], runs: Sequence[StoredRun]) -> list[JudgedRow]:
+    """The rows without the checks that no file lists and that pass. Only one side's class may have invariants."""
+    unlisted = {name for run in runs for name in run.plan.unlisted_checks or ()}
+    return [row for row in judged if row.name not in unlisted or True not in (row.a, row.b)]
+
+
+def missing_metrics(sides: Sequence[Side], parts: Sequence[Comparison], metrics: Sequence[str]) -> Iterator[str]:
+    """A line for each of two sides that lacks a value of a metric which the user has named, and the other has."""
+    baseline, side = sides
+    rows = [row for part in parts for row in part.shown if row.of == side.letter and row.name in metrics]
+    lacking_in_baseline = [row.name for row in rows if row.a is None and row.b is not None]
+    lacking_in_side = [row.name for row in rows if row.b is None and row.a is not None]
+    for title, names in ((baseline.title, lacking_in_baseline), (side.title, lacking_in_side)):
+        if names:
+            yield f"{title} has no value of {listed(list(dict.fromkeys(names)), most=2)}; name another `--metric`"
 
 
 def missing_deliveries(baseline: Side, side: Side, pair: Matched, tables: Mapping[str, Table]) -> Iterator[str]:

@@ -16,7 +16,11 @@ FAIL_ON = ("worse", "change", "undecided")
 
 
 class Gate(NamedTuple):
-    """Whether a comparison passes. By default an undecided one does, since equal systems are often undecided too."""
+    """Whether a comparison passes.
+
+    By default an undecided one does if only noise leaves it open, since equal systems are often undecided too. It does
+    not if it could not have failed: if the seeds are too few for any test, or something was not compared.
+    """
 
     outcome: Literal["passed", "undecided", "failed"]
     reason: str
@@ -25,7 +29,8 @@ class Gate(NamedTuple):
     fails_if_undecided: bool = False
 
     def __str__(self) -> str:
-        return f"gate {self.outcome}: {self.reason}"
+        consequence = ", so it fails" if self.outcome == "undecided" and not self.ok else ""
+        return f"gate {self.outcome}{consequence}: {self.reason}"
 
     @property
     def ok(self) -> bool:
@@ -43,13 +48,16 @@ def gate_of(comparison: Comparison, fail_on: str, options: Options | None = None
         fail_on: one of FAIL_ON. "undecided" judges as "worse" does, and is ok only with a pass.
         options: the user's other options, which the command for more seeds repeats.
     """
-    return _decided(comparison, fail_on, options or Options())._replace(fails_if_undecided=fail_on == "undecided")
+    lacks_evidence = any(verdict.lacks_evidence for verdict in verdicts_of(comparison))
+    gate = _decided(comparison, fail_on, options or Options())
+    return gate._replace(fails_if_undecided=lacks_evidence or fail_on == "undecided")
 
 
 def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
     """A gate fails on a confirmed finding or on lost runs. Otherwise it passes, unless something is left open.
 
-    That is whatever was not compared, a finding that is only possible, or an interval that leaves room for one.
+    That is whatever was not compared, too few seeds, a finding that is only possible, or an interval that leaves room
+    for one.
     """
     failing_words = CHANGES if fail_on == "change" else ("worse",)
     verb = "changed" if fail_on == "change" else "got worse"
@@ -68,8 +76,8 @@ def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
             may_have_changed = [question.title for question in verdict.undecided]
             open_titles += may_have_changed if fail_on == "change" else verdict.may_be_worse
     command = ""
-    if open_titles:
-        whether = f"whether {listed(list(dict.fromkeys(open_titles)))} {verb}"
+    if open_titles or any(verdict.has_too_few_seeds for verdict in verdicts):
+        whether = f"whether {listed(list(dict.fromkeys(open_titles)) or ['anything'])} {verb}"
         reasons.append(
             f"too few runs to decide {whether}; run each side with the same {advised_seeds(comparison)} seeds"
         )

@@ -24,7 +24,8 @@ from splitbrain.experiments.compare.answer.possible_losses import (
 )
 from splitbrain.experiments.compare.answer.quotes import quoted_findings
 from splitbrain.experiments.compare.answer.spared import clauses_on_spared_steps
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, JudgedRow
+from splitbrain.experiments.compare.metrics.estimate import FEWEST
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.measure.metric_name import MetricName
@@ -65,6 +66,13 @@ class SideVerdict(NamedTuple):
     unearned: tuple[Finding, ...] = ()  # confirmed, but in favour of such a side; only a gate counts them
     look_worse: tuple[str, ...] = ()  # the titles of what is undecided, and has worse values than the baseline
     words_open_by_lag: frozenset[str] = frozenset()  # the directions of the large changes that lag leaves open
+    left_to_chance: tuple[str, ...] = ()  # the clauses of `not_compared` on checks whose change may be chance
+    has_too_few_seeds: bool = False  # whether, in some part, the runs differ and are too few to show their noise
+
+    @property
+    def lacks_evidence(self) -> bool:
+        """Whether more than noise leaves the verdict open, so that a loss could have gone unseen."""
+        return self.has_too_few_seeds or any(gap not in self.left_to_chance for gap in self.not_compared)
 
     def confirmed(self, word: str) -> tuple[Finding, ...]:
         """The findings that are at least probable, in one direction: worse, better or changed."""
@@ -164,12 +172,14 @@ def verdict_in(
     undecided += [OpenQuestion(title, row.name) for row, title in undecided_rows]
     due_to_lag = [change for part in parts for change in part.due_to_lag if change.of == letter]
     not_tested = tuple(clauses_on_spared_steps(parts, letter))
+    unknowns = _clauses_on_unknowns(parts, letter, voting_rows)
+    left_to_chance = _clause_on_open_rows([row.name for row in _unknown_checks(parts, letter) if row.note])
     return SideVerdict(
         of=letter,
         side=comparison.title(letter),
         baseline=comparison.title(BASELINE),
         findings=_earned(findings),
-        not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *_clauses_on_unknowns(parts, letter, voting_rows)),
+        not_compared=(*not_tested, *comparison.gaps.get(letter, ()), *unknowns, *left_to_chance),
         undecided=tuple(dict.fromkeys(undecided)),
         may_be_worse=titles_that_may_be_worse(parts, letter, undecided_rows),
         seeds=fewest_seeds(comparison, letter),
@@ -178,7 +188,16 @@ def verdict_in(
         unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
         look_worse=titles_that_look_worse(parts, letter, undecided_rows),
         words_open_by_lag=frozenset(change.word for change in due_to_lag if change.is_large),
+        left_to_chance=left_to_chance,
+        has_too_few_seeds=any(_has_too_few_seeds(part, letter) for part in parts),
     )
+
+
+def _has_too_few_seeds(part: Comparison, letter: str) -> bool:
+    """Whether a side differs from the baseline, and too few seeds are compared. Those without a partner don't count."""
+    if part.identical or _metric_words([part], letter) == {"identical"}:
+        return False
+    return all(min(row.seeds_a, row.seeds_b) < FEWEST for row in part.shown if row.of == letter)
 
 
 def _voting_rows(parts: Sequence[Comparison], letter: str) -> list[TitledRow]:
@@ -217,14 +236,22 @@ def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: 
     """A clause for each kind of thing that the runs don't show."""
     if any(has_few_requests(part, letter) for part in parts):
         yield FEW_REQUESTS
-    unknown: list[str] = []
-    for part in parts:
-        unknown += [row.name for row in part.judged if row.of == letter and row.word == "unknown"]
+    unknown = [row.name for row in _unknown_checks(parts, letter) if not row.note]
     unknown += [title for row, title in voting_rows if row.word == "unknown"]
-    if unknown:
-        yield f"these runs don't show whether {listed(list(dict.fromkeys(unknown)))} changed"
+    yield from _clause_on_open_rows(unknown)
     for part in parts:
         for finding in unjudged_latencies(part, letter):
             yield f"{part.title(letter)} {clause(finding, letter)}; `--metric {finding.metric}` judges that"
     if not _metric_words(parts, letter):
         yield "no metric has a value on both sides"
+
+
+def _unknown_checks(parts: Sequence[Comparison], letter: str) -> Iterator[JudgedRow]:
+    """The checks and expectations whose change is unknown. One has a note if it changed, but perhaps by chance."""
+    for part in parts:
+        yield from (row for row in part.judged if row.of == letter and row.word == "unknown")
+
+
+def _clause_on_open_rows(titles: Sequence[str]) -> tuple[str, ...]:
+    """One clause on all of these, or none if there are none."""
+    return (f"these runs don't show whether {listed(list(dict.fromkeys(titles)))} changed",) if titles else ()

@@ -3,6 +3,7 @@
 A table that has no checksum, as when its run was cut off, is checked by its content.
 """
 
+from collections.abc import Iterable
 from pathlib import Path
 
 from splitbrain.experiments.measure.recording import parquet
@@ -81,6 +82,13 @@ def verify_record(run: StoredRun) -> None:
     verified_seconds = table(run.path, METRICS, run.state) if (run.path / METRICS).exists() else None
     if not absent and not run.origin.checksums:
         _compare_counts(run, verified_seconds)
+
+
+def verify_ended_runs(runs: Iterable[StoredRun]) -> None:
+    """Verify the record of each run that has ended. Raises as `verify_record`."""
+    for run in runs:
+        if run.stored_summary is not None:
+            verify_record(run)
 
 
 def _check_not_lost(absent_table: Path) -> None:

@@ -185,7 +185,7 @@ def test_a_copy_that_only_lags_decides_nothing():
 
 def test_a_loss_that_is_not_proven_leaves_the_gate_undecided():
     found = gate(losses(NONE), losses([3] * 5, is_unknown=True))
-    assert str(found) == "gate undecided: these runs don't show whether lost writes changed"
+    assert str(found) == "gate undecided, so it fails: these runs don't show whether lost writes changed"
 
 
 @pytest.mark.parametrize("usual", [0, 2])
@@ -235,7 +235,7 @@ def test_no_gate_passes_on_a_run_that_lost_its_clients():
     a = [{}] * 5
     b = [*a[1:], a[0] | {"lost_clients": (LostClient(node="c1", region="lan", time_ns=1),)}]
     assert gate(a, a).outcome == "passed"
-    assert str(gate(a, b)) == "gate undecided: b lost clients with a host; run it again"
+    assert str(gate(a, b)) == "gate undecided, so it fails: b lost clients with a host; run it again"
 
 
 @pytest.mark.parametrize(
@@ -318,7 +318,7 @@ def gate_on(text, tmp_path, *options):
 
 
 @pytest.mark.parametrize(
-    ("metric", "outcome", "code"), [("availability", "undecided", 0), ("writes_lost", "failed", 1)]
+    ("metric", "outcome", "code"), [("availability", "undecided", 1), ("writes_lost", "failed", 1)]
 )
 def test_a_gate_that_is_limited_to_other_metrics_does_not_pass_beside_a_loss(metric, outcome, code, tmp_path):
     gate, exit_code = gate_on(IN_MEMORY, tmp_path, "--metric", metric)
@@ -347,7 +347,7 @@ def test_a_delete_that_only_lags_is_no_resurrection(tmp_path):
     assert any(run.summary.metrics["resurrected"] for run in runs)
     assert (early["outcome"], "resurrected values" in early["reason"]) == ("undecided", True)
     limited = splitbrain("compare", "--fail-on", "worse", "--metric", "availability", store=tmp_path / "runs")
-    assert "gate undecided: --metric leaves out the " in limited.out
+    assert "gate undecided, so it fails: --metric leaves out the " in limited.out
     late, _ = gate_on(LAGGING_DELETES.replace("final: {}", "final: {wait: 300s}"), tmp_path)
     assert not any(run.summary.metrics["resurrected"] for run in find_runs(tmp_path / "runs", "@last-group"))
     assert late["outcome"] == "passed"

@@ -31,7 +31,8 @@ def test_a_fiftyfold_change_never_passes(seeds: int, fabric: str) -> None:
     ("metric", "a", "b", "outcomes"),
     [
         (P50, [10, 11], [12, 10], ("undecided", "undecided")),
-        (P50, [50, 51], [1, 1], ("passed", "failed")),
+        (P50, [50, 51], [1, 1], ("undecided", "failed")),
+        (P50, [50, 51, 50], [1, 1, 1], ("passed", "failed")),
         (P50, [10] * 5, [7, 8, 8.5, 10, 10], ("passed", "undecided")),
         (P50, [1, 90, 1], [90, 91, 90], ("undecided", "undecided")),
         (P50, [10, 11, 12], [10.01, 11, 11.99], ("passed", "passed")),

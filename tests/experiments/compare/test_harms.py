@@ -86,7 +86,7 @@ def test_too_few_requests_leave_the_gate_undecided(runs):
     variants = {"three": {}, "five": {"cluster.nodes": 5}}
     chaos = [{"at": "4s", "for": "2s", "crash": {"nodes": "n1"}}]
     comparison, gate = compared(by_point(runs(system="dynamo", workload=rare, chaos=chaos, variants=variants)))
-    assert (gate.outcome, gate.reason) == ("undecided", FEW_REQUESTS)
+    assert (gate.outcome, gate.ok, gate.reason.partition(". Also")[0]) == ("undecided", False, FEW_REQUESTS)
     assert FEW_REQUESTS in verdict_sentences(comparison)[-1].lower()
 
 

@@ -35,7 +35,8 @@ def test_a_far_tail_that_leaves_the_mean_within_its_quarter_leaves_the_gate_unde
     tails = ({"latency_p99_9_ms": 5.0}, {"latency_p99_9_ms": 200.0})
     gate = gate_of(compared([steady(faults=())] * 5, stalling(200, faults=()), metrics=tails), "worse")
     assert str(gate) == (
-        "gate undecided: new has latency p99.9 of 200 ms, not 5 ms; `--metric latency_p99_9_ms` judges that"
+        "gate undecided, so it fails: new has latency p99.9 of 200 ms, not 5 ms; "
+        "`--metric latency_p99_9_ms` judges that"
     )
 
 

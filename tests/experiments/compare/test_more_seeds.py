@@ -69,7 +69,7 @@ def compared(values, plan=CHANGED, **more):
         (WORSE, "undecided", "failed", False),
     ],
 )
-def test_only_fail_on_undecided_makes_an_open_gate_red(values, fail_on, outcome, ok):
+def test_only_fail_on_undecided_fails_a_gate_that_noise_leaves_open(values, fail_on, outcome, ok):
     comparison = compared(values)
     gate = gate_of(comparison, fail_on)
     assert (gate.outcome, gate.ok, b"<failure" not in junit(comparison, gate)) == (outcome, ok, ok)

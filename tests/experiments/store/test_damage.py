@@ -14,7 +14,7 @@ from support.interrupted import as_if_never_run
 from support.requirements import skip_without
 from support.stores.damage import flip, without_checksums
 
-from splitbrain import load_run
+from splitbrain import compare, load_run
 from splitbrain.cluster.engine.flight import flights_of
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import StoreError, checksums, folder, index, load_recording, verified
@@ -117,6 +117,32 @@ def test_each_command_refuses_it(last: Path, tmp_path: Path, name: str, words: s
     said = splitbrain(*(out if word == "OUT" else word for word in words.split()), "--json", store=last.parent)
     assert_damaged(said, last / name)
     assert not out.exists()
+
+
+@pytest.mark.parametrize("name", [HISTORY, EVENTS, SUMMARY])
+@pytest.mark.parametrize("words", ["@last~1 @last", "@last~1 @last --markdown", "@last~1 @last --junit OUT", "--ok"])
+def test_no_gate_is_decided_on_a_damaged_run(last: Path, tmp_path: Path, name: str, words: str) -> None:
+    (last / name).unlink()
+    out = tmp_path / "out.xml"
+    arguments = [out if word == "OUT" else word for word in words.split()]
+    said = splitbrain("compare", *arguments, "--group-by", "seed", "--fail-on", "worse", store=last.parent)
+    assert (said.code, said.out, out.exists()) == (2, "", False)
+    assert f"{last / name} is damaged" in said.err
+
+
+def test_nor_is_a_gate_in_python(last: Path) -> None:
+    (last / HISTORY).unlink()
+    with pytest.raises(StoreError, match=r"history\.parquet is damaged"):
+        compare("@last~1", "@last", fail_on="worse", store=last.parent)
+
+
+@pytest.mark.parametrize("name", ["@last", "@last-group"])
+def test_show_names_the_damaged_file_once_it_needs_it(last: Path, name: str) -> None:
+    (last / HISTORY).unlink()
+    assert splitbrain("show", name, store=last.parent).code == 0
+    (last / folder.EVIDENCE).unlink()
+    said = splitbrain("show", name, store=last.parent)
+    assert (said.code, f"{last / HISTORY} is damaged" in said.err, "availability" in said.out) == (2, True, True)
 
 
 def test_python_raises_an_error_that_can_pass_between_processes(last: Path) -> None:
