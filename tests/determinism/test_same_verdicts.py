@@ -181,10 +181,9 @@ def pings(folder, services, check="invariants"):
     return write(folder, PINGS.format(services=named, check=check))
 
 
-def verdict_of(file, *options):
+def verdict_of(file, *options, check="invariants"):
     (one,) = splitbrain("run", file, "--json", *options, store=file.parent / "runs").document["runs"]
-    (verdict,) = one["verdicts"].values()
-    return verdict["valid"], one["digest"]
+    return one["verdicts"][check]["valid"], one["digest"]
 
 
 def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
@@ -210,7 +209,7 @@ def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
     ],
 )
 def test_invariants_are_valid_only_if_some_were_checked(tmp_path, services, check, valid):
-    assert verdict_of(pings(tmp_path, services, check))[0] == valid
+    assert verdict_of(pings(tmp_path, services, check), check=check)[0] == valid
 
 
 @pytest.mark.parametrize("servers", [1, 3])

@@ -136,6 +136,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     scenario: ScenarioPlan | msgspec.UnsetType = msgspec.UNSET  # read it with `scenario_of`
     roles_of: str | msgspec.UnsetType = msgspec.UNSET  # the service that a role without `of` means; unset: any
     likes: tuple[LikePlan, ...] | msgspec.UnsetType = msgspec.UNSET  # unset: the file has no `like`
+    unlisted_checks: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET  # those in `check` for the user's invariants
 
     @property
     def title(self) -> str:

@@ -40,11 +40,6 @@ def _misspelled_invariants(kind: type[Actor], methods: dict[str, FunctionType]) 
             yield f"{kind.__name__}.{name} is no invariant; did you mean {meant}?"
 
 
-def has_own_invariants(kind: type[Actor]) -> bool:
-    """Whether the user has written an invariant of a class."""
-    return not _users_methods(kind).keys().isdisjoint(INVARIANTS)
-
-
 def _users_methods(kind: type[Actor]) -> dict[str, FunctionType]:
     members = (member for base in reversed(kind.__mro__) for member in vars(base).items())
     return {name: value for name, value in members if is_users_function(value)}

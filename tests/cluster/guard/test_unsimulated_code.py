@@ -76,16 +76,9 @@ def test_a_wrong_await_is_an_error_of_its_line(record, tmp_path):
     assert raised.value.problems[0].line == 15
 
 
-@pytest.mark.parametrize(
-    ("step", "method", "warning"),
-    [
-        ("pass", "def check(self): assert False", "the invariants of Own are not checked"),
-        ("pass", "def check_with_peer(self, peers): assert False", "Own.check_with_peer is no invariant"),
-    ],
-)
-def test_a_mistake_without_an_error_gets_a_warning(step, method, warning, tmp_path):
-    (problem,) = load_spec(experiment(tmp_path, step, method)).of_code
-    assert problem.message.startswith(warning)
+def test_a_mistake_without_an_error_gets_a_warning(tmp_path):
+    (problem,) = load_spec(experiment(tmp_path, "pass", "def check_with_peer(self, peers): assert False")).of_code
+    assert problem.message.startswith("Own.check_with_peer is no invariant")
 
 
 @pytest.mark.parametrize(

@@ -204,10 +204,7 @@ def test_the_order_of_any_workload_is_a_file(write, value):
 def test_it_says_which_checks_orders_lack(write):
     code = PROTOCOL + "\n    def check(self):\n        assert self.pings >= 0\n"
     notes = report_of(write(code, workload=SETS, check=["set"], safe_with_any_timing=False)).notes
-    assert notes == [
-        "the invariants of Pinger are not checked; add invariants to check",
-        "orders delay messages, so they are not checked by set; with `final` they are checked by set",
-    ]
+    assert notes == ["orders delay messages, so they are not checked by set; with `final` they are checked by set"]
 
 
 @pytest.mark.parametrize("final", [None, {"wait": "1s"}])

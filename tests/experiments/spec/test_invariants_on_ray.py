@@ -20,7 +20,6 @@ workload: register
 duration: 3s
 """
 UNKNOWN = "only the simulator checks invariants; on Ray this check is unknown, and can't pass"
-NOT_NAMED = "the invariants of Own are not checked; add invariants to check"
 
 
 @pytest.mark.parametrize(
@@ -28,7 +27,8 @@ NOT_NAMED = "the invariants of Own are not checked; add invariants to check"
     [
         ("check: [linearizable, invariants]", [], [UNKNOWN]),
         ("expect: [invariants is valid]", [], [UNKNOWN]),
-        ("check: [linearizable]", [NOT_NAMED], []),
+        ("check: [linearizable]", [], []),
+        ("", [], ["neither check nor expect: the run is ok whatever happens"]),
     ],
 )
 def test_the_warning_depends_on_the_fabric(line, on_simulator, on_ray, tmp_path):

@@ -24,6 +24,9 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
     A protocol states its invariants in `Actor.check`, `Actor.check_with_peers` and `Actor.grows`.
     `Actor.check_with_history` also gets history variables, and has the same limits as `check_with_peers`.
 
+    The simulator checks the invariants that you write even if the file does not list this check. Those of built-in
+    systems are checked only if it does.
+
     These methods can't be `async` or yield, and a run under `python -O` is refused. `check_with_peers` is not called in
     a replay on Ray, nor for a Raft inside another actor; a replicated service that defines it gets unknown.
 

@@ -7,6 +7,7 @@ import msgspec
 
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.failures import FabricError
+from splitbrain.experiments.define.plan.unlisted_checks import with_listed_checks_only
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import new_group
 from splitbrain.experiments.tools.capacity.tip.probes import Probe
@@ -38,7 +39,7 @@ def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmatio
     probes = {side: Probe(tipping.plan(0, side), tipping.stretches[0]) for side in (None, *sides)}
     simulated = tipping.probes.answers(probes)
     tipping.probes.finish()
-    plans = [msgspec.structs.replace(probe.plan, fabric="ray") for probe in probes.values()]
+    plans = [msgspec.structs.replace(with_listed_checks_only(probe.plan), fabric="ray") for probe in probes.values()]
     batch = Batch(plans=plans, store=store, group=new_group(), workers=1)  # overloaded runs must not overlap
     results = []
     for _, ended in run_batch(batch, unwatched):

@@ -18,9 +18,10 @@ from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.sim.interrupts import watched
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.define.spec.load import Spec, read_extended, set_again, spec_of, with_overrides
-from splitbrain.experiments.define.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.order import order_of
 from splitbrain.experiments.define.spec.overrides import without
+from splitbrain.experiments.define.spec.own_invariants import checks_on_simulator
 from splitbrain.experiments.define.spec.parts import kind_in
 from splitbrain.experiments.define.spec.points import combinations, variant_names
 from splitbrain.experiments.define.spec.products import pasted
@@ -111,12 +112,13 @@ def read_target(
         raise BadRequest(f"--final: {path} has no final phase; add the key `final`")
     if not has_final:
         document.pop("final", None)
-    checks = {name: holds_in_any_order(name, given, has_final=has_final) for name, given in checks_of(file).items()}
-    notes = [_why_unchecked(name, checks_of(file)[name]) for name in checks if not checks[name]]
+    options = checks_on_simulator(file)
+    checks = {name: holds_in_any_order(name, given, has_final=has_final) for name, given in options.items()}
+    notes = [_why_unchecked(name, options[name]) for name in checks if not checks[name]]
     if not any(checks.values()):
         why = f" ({'; '.join(notes)})" if notes else ""
         raise BadRequest(f"{path} has no check to explore{why}; add one such as invariants or linearizable")
-    document = ordered(document, [entry_of(name, given) for name, given in checks_of(file).items() if checks[name]])
+    document = ordered(document, [entry_of(name, given) for name, given in options.items() if checks[name]])
     notes += (warning.message for warning in about_system(spec.warnings))
     if bounds.losses and not has_final and not is_in_order:
         notes.append("--losses matters only with --final or --in-order; else any number of messages may never arrive")

@@ -6,15 +6,14 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from splitbrain.actors.invariant_results import INVARIANTS
-from splitbrain.actors.node import Actor
+from splitbrain.actors.node import Actor, invariant_hooks
 from splitbrain.cluster.fabric import SharedState
 from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.guard.unnoticed import unnoticed
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
-from splitbrain.experiments.define.plan.actors import checks_invariants, client_pools, servers_of
+from splitbrain.experiments.define.plan.actors import client_pools, servers_of
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure.checkers.coverage import coverages
@@ -56,7 +55,7 @@ class SeedWatch:
         self.probes = Probes(self._kinds)
         self.passed: set[int] = set()  # with `probes.passed`, all probes that have run
         self.shared: dict[SharedState, None] = {}  # the state in classes and modules that has changed
-        self.tried = SeedOrders(hint=_invariant_hint(servers, plan), shows_states=any(map(is_users, servers)))
+        self.tried = SeedOrders(hint=_invariant_hint(servers), shows_states=any(map(is_users, servers)))
 
     def default_count(self, run: Trial) -> int:
         """How many long orders go with a run. Built-in systems have adversaries, and programs are slow to start."""
@@ -166,16 +165,11 @@ def _tested_by(run: OrderRun) -> set[str]:
     return {name for name in run.decided if name in run.violated or not reads_operations(name)}
 
 
-def _invariant_hint(servers: Iterable[type[Actor]], plan: Plan) -> str:
-    """How invariants would let a hunt of a user's servers find more; "" if it checks them."""
+def _invariant_hint(servers: Iterable[type[Actor]]) -> str:
+    """How invariants would let a hunt of a user's servers find more; "" if they have some."""
     users = [kind for kind in servers if is_users(kind)]
-    if with_invariants := " and ".join(kind.__name__ for kind in users if _has_invariants(kind)):
-        hint = f"the invariants of {with_invariants} are not checked; add invariants to check"
-        return "" if checks_invariants(plan) else hint
+    if any(map(invariant_hooks, users)):
+        return ""
     names = " or ".join(kind.__name__ for kind in users)
     hint = f"an invariant of {names} (check_with_peers) would show a bug at its step, before a client sees it"
     return hint if users else ""
-
-
-def _has_invariants(kind: type[Actor]) -> bool:
-    return any(getattr(kind, name) is not getattr(Actor, name) for name in INVARIANTS)

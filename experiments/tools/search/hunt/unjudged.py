@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
+from splitbrain.experiments.measure.checkers.checker import split_check_name
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.search.counterexample.shrink.still_fails import SERVERS_UP
 from splitbrain.experiments.tools.search.hunt.programs import SERVERS_ANSWER
@@ -26,7 +27,7 @@ class Unjudged(msgspec.Struct, kw_only=True):
         if why_cut_off:
             self.cut_off += 1
             self.why_cut_off = self.why_cut_off or why_cut_off
-        elif unknown and not judges - WITHOUT_RESULTS:
+        elif unknown and all(split_check_name(name)[0] in WITHOUT_RESULTS for name in judges):
             self.unknown += 1
             self.why_unknown = self.why_unknown or "; ".join(f"{name}: {why}" for name, why in unknown.items())
 

@@ -19,6 +19,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.define.plan.actors import with_plan
 from splitbrain.experiments.define.plan.programs import with_clock
+from splitbrain.experiments.define.plan.unlisted_checks import with_listed_checks_only
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.checkers.own.errors import check_errors
 from splitbrain.experiments.measure.recording.recorder import Recorder
@@ -47,7 +48,11 @@ class Subject:
     """A system with its clients and checks: all that its runs have in common, prepared once."""
 
     def __init__(self, plan: Plan) -> None:
-        """Take a plan with an empty order. All its checks must hold in any order."""
+        """Take a plan with an empty order. All its checks must hold in any order.
+
+        Only the listed ones count: a broken invariant ends a run, perhaps before the violation that is looked for.
+        """
+        plan = with_listed_checks_only(plan)
         self.plan = replace(with_clock(plan, "virtual"), duration_ns=LONGEST_NS)
         self.setup = runner.setup_of(self.plan, name="order")
         self.topology = self.setup.topology
