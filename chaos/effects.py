@@ -5,7 +5,7 @@ from itertools import combinations
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import TargetGroups, targets_in
-from splitbrain.chaos.fault import Effect, Fault
+from splitbrain.chaos.fault import Effect, Fault, outage_of
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.faults.region_cut import RegionCut
 from splitbrain.chaos.faults.region_outage import RegionOutage
@@ -29,6 +29,14 @@ def effects_of(kind: type[Fault]) -> tuple[Effect, ...]:
     if kind.repeats_messages:
         effects.append("duplicate")
     return tuple(effects)
+
+
+def restarts_with_all_writes(fault: Fault) -> bool:
+    """Whether a fault stops its nodes without warning, as a crash does, but need not lose any of their writes."""
+    kind = type(fault)
+    if outage_of(kind) is None or not kind.stops or "restart" in effects_of(kind):
+        return False
+    return not kind.loses_saved_data and not getattr(fault, "grace_ns", 0)
 
 
 def servers_hit(fault: Fault, topology: Topology) -> frozenset[NodeId]:

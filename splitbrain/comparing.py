@@ -21,6 +21,7 @@ from splitbrain.experiments.compare.sides import named
 from splitbrain.experiments.compare.sides import pairing as sides
 from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
 from splitbrain.experiments.results.store.lost import lost_runs
+from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.designs.document import document_of
 from splitbrain.experiments.views.notebook.design_frame import design_frame, require_pandas
@@ -161,13 +162,14 @@ def compare(
 
     Raises:
         BadRequest: there are fewer than two sides, or an argument is wrong.
-        StoreError: a name is not in the store, or a run can't be read.
+        StoreError: a name is not in the store, or a run is damaged or can't be read.
     """
     metrics = [metrics] if isinstance(metrics, str) else list(metrics)
     if fail_on is not None and fail_on not in FAIL_ON:
         raise BadRequest(f"fail_on={fail_on!r}: write one of {', '.join(map(repr, FAIL_ON))}")
     with UserImports():
         found, lost = _select(runs, Path(store), group_by=group_by, baseline=baseline)
+        verify_ended_runs(run for side in found for run in side.runs)
         compared = builder.compare_sides(found, metrics=metrics).with_lost(lost)
         compared = compared.with_baseline(is_chosen=named.is_baseline_chosen(found, runs, baseline=baseline))
         options = Options(metrics=metrics, group_by=group_by, baseline=baseline, splits_a_group=len(runs) == 1)

@@ -21,7 +21,7 @@ class Kill(Fault, frozen=True):
     fault model excludes `kill` too.
     """
 
-    effects: ClassVar = ()  # the restart of an order is a crash, which loses more
+    effects: ClassVar = ()  # "restart" would lose unsynced writes; see `restarts_with_all_writes`
     stops: ClassVar = True
     takes_down: ClassVar = True
     is_plain_outage: ClassVar = True

@@ -27,7 +27,7 @@ from splitbrain.experiments.define.spec.schedule import step_model
 from splitbrain.experiments.define.spec.schedule_checks import check_step
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
-from splitbrain.experiments.tools.search.hunt.swarm import MULTI_RUN_KEYS, applies_to_one_run
+from splitbrain.experiments.tools.search.hunt.swarm import MULTI_RUN_KEYS, expectations_of_one_run
 
 MAPPING = "<mapping>"
 AMOUNTS: dict[str, tuple[Any, ...]] = {
@@ -76,7 +76,7 @@ def document_of(experiment: str | Path | Mapping[str, Any], variant: str | None)
     if document.get("order") is not None:
         raise BadRequest("an order has all steps of its run, so no fault can be added; leave `order` out")
     if document.get("expect"):
-        document["expect"] = list(filter(applies_to_one_run, document["expect"]))
+        document["expect"] = expectations_of_one_run(document["expect"], point.variant)
     return document
 
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.tools.search.hunt.attempt import OwnRun
 from splitbrain.experiments.tools.search.hunt.file_faults import REQUEST
 from splitbrain.experiments.tools.search.hunt.search_space import SearchSpace
 from splitbrain.experiments.tools.search.hunt.strength import rounded
-from splitbrain.experiments.tools.search.hunt.swarm import Swarm, applies_to_one_run, draw_space
+from splitbrain.experiments.tools.search.hunt.swarm import Swarm, draw_space, expectations_of_one_run
 
 VARIED_EVERY = 8  # seeds
 MOVED = 0.5  # the probability that a step begins at another time
@@ -48,7 +48,7 @@ def _as_written(space: SearchSpace) -> dict[str, Any]:
     document = {key: value for key, value in pasted(space.base).items() if key not in ADAPTED}
     document |= {key: value for key, value in space.written.document.items() if key in (*ADAPTED, "chaos")}
     if document.get("expect"):
-        document["expect"] = list(filter(applies_to_one_run, document["expect"]))
+        document["expect"] = expectations_of_one_run(document["expect"], space.variant)
     return copy.deepcopy(document)
 
 

@@ -28,6 +28,7 @@ from splitbrain.experiments.define.spec.limits import check_limits
 from splitbrain.experiments.define.spec.load import read_extended, set_again, spec_of, validate, with_overrides
 from splitbrain.experiments.define.spec.models import checks_of, file_model
 from splitbrain.experiments.define.spec.overrides import assigned, merged, without
+from splitbrain.experiments.define.spec.own_invariants import checks_on_simulator
 from splitbrain.experiments.define.spec.parts import kind_in, system_of, systems_of
 from splitbrain.experiments.define.spec.points import combinations, has_scenarios, variant_names
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
@@ -37,6 +38,7 @@ from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.checker import split_check_name
 from splitbrain.experiments.measure.checkers.internal.recovery_phase import WITHIN_NS
+from splitbrain.experiments.measure.expect.judgement import expects_failure
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.tools.search.counterexample.document_services import server_names, services_in
@@ -189,7 +191,7 @@ def _swarm(tree: Tree, folder: Path, sets: Mapping[str, str], mutant: str | None
             file = _validated(cell.tree, tree)
             notes.append(f"the file has no chaos, so faults are drawn from the mix {kind.mix}; chaos: [] means none")
         source = Written(pasted(document), cell.variant, tuple(sorted(sets)), mutant)
-        space = _search_space(cell.tree, file, mutant)._replace(variant=cell.variant, written=source)
+        space = _search_space(cell.tree, file, cell.variant, mutant)._replace(written=source)
         if has_chaos and any(map(chaos_of(cell.tree).get, ("steps", "mixes"))):
             space = space._replace(own_seeds=seeds(file))
         if calm_ns := _missing_calm_ns(file):
@@ -234,10 +236,10 @@ def _with_calm(space: SearchSpace, calm_ns: int) -> SearchSpace:
     return space._replace(base=base, duration_ns=total_ns, calm_ns=calm_ns)
 
 
-def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
+def _search_space(tree: Tree, file: Any, variant: str | None, mutant: str | None) -> SearchSpace:
     base = without(tree, (*MULTI_RUN_KEYS, "chaos")).plain()
     if base.get("expect"):
-        base["expect"] = [line for line in base["expect"] if applies_to_one_run(line)]
+        base["expect"] = expectations_of_one_run(base["expect"], variant)
     systems = systems_of(file).values()
     elects = any(RoleChanged in system.kind.events for system in systems)
     if base.get("services"):
@@ -250,6 +252,7 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         base["workload"] = {base["workload"]: {}}
     return SearchSpace(
         base=base,
+        variant=variant,
         system="" if base.get("services") else system_of(file).name,
         kinds=tuple(kinds_of(tree, file)),
         outside=tuple(file.hunt.outside),
@@ -258,7 +261,7 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         calm_ns=file.hunt.calm,
         sometimes=tuple(file.hunt.sometimes),
         elects=elects,
-        checkers=tuple(checks_of(file)),
+        checkers=tuple(checks_on_simulator(file)),
         own=tuple(user_defined_steps(tree)),
         requests=tuple(timed_requests(tree)),
         is_bounded=not chaos_of(tree).get("beyond_fault_model"),
@@ -277,10 +280,20 @@ def _system_of(part: Any) -> dict[str, Any]:
     return {key: {} if value is None and key in SYSTEMS else value for key, value in part.items()}
 
 
-def applies_to_one_run(line: str) -> bool:
-    """Whether an expectation applies to any single run, and not to a named variant or to several runs."""
-    parsed = expect.parse(line)
-    return not (parsed.of_group or parsed.variants or parsed.scenarios)
+def expectations_of_one_run(lines: Iterable[str], variant: str | None) -> list[str]:
+    """The expectations that judge any single run of a variant, as a file without variants writes them.
+
+    One that expects the variant to fail is left out, since the drawn faults need not be those that make it fail.
+    """
+    kept = []
+    for line in map(expect.parse, lines):
+        if line.of_group or line.scenarios:
+            continue
+        if not line.variants:
+            kept.append(line.text)
+        elif variant in line.variants and not expects_failure(line):
+            kept.append(line.unscoped)
+    return list(dict.fromkeys(kept))
 
 
 def _check_values(tree: Tree, space: SearchSpace) -> None:

@@ -20,6 +20,7 @@ class FaultModel(NamedTuple):
     """The faults that an order may have."""
 
     crashing: tuple[NodeId, ...] = ()  # the servers that may crash and restart
+    keeping_writes: Container[NodeId] = ()  # those among them that are only killed, and so lose no unsynced write
     most_crashing: int | None = None  # how many different ones in a run; None: all
     duplicates: tuple[Links, ...] = ()  # where a message may arrive more than once
     repeats_requests: Container[NodeId] = ()  # the servers at which a client's request may too

@@ -65,7 +65,8 @@ class _Transcript:
         if step.time_ns >= self._now_ns + SHORTEST_WAIT_NS:
             self._now_ns = step.time_ns
             self.linked.append(Linked(len(self.linked), OrderStep("wait"), until_ns=step.time_ns // 1000 * 1000))
-        if step.index in self._lost or step.index in self._slow:
+        is_unsynced = step.index in self._lost or step.index in self._slow
+        if is_unsynced and step.node not in self._model.keeping_writes:
             self._add(OrderStep("stall", step.node))
             if step.index not in self._lost:
                 self._held.setdefault(step.node, [])

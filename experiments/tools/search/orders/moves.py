@@ -25,8 +25,8 @@ class Moves:
             self._run.take(OrderStep("start", server))
 
     def stall(self, server: NodeId) -> None:
-        """Stall a server's disk. That is only a delay unless it may crash."""
-        if server in self._crashing:
+        """Stall a server's disk. That is only a delay unless a crash may lose its unsynced writes."""
+        if server in self._crashing and server not in self._model.keeping_writes:
             self._run.take(OrderStep("stall", server))
 
     def wait(self, time_ns: int) -> None:
