@@ -18,6 +18,7 @@ from splitbrain.experiments.define.plan.plan import plain_text
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.define.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
 from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.plan.unlisted_checks import with_unlisted_checks
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import MAX_PLACES
 from splitbrain.experiments.define.selection import Selection, selected, selects
@@ -274,6 +275,7 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     fabric = kind_of(plan).fabric(changes.fabric or plan.fabric)
     repeated = [msgspec.structs.replace(plan, seed=seed, fabric=fabric) for seed in seeds]
     _check_runnable(repeated[0], path)
+    repeated = list(map(with_unlisted_checks, repeated))
     experiment = path.with_name(EXPERIMENT)
     is_own_file = experiment.is_file() and not experiment.is_symlink()  # a link may lead to any file of the reader
     source = experiment.read_bytes() if is_own_file else None

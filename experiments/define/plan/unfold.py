@@ -23,6 +23,7 @@ from splitbrain.experiments.define.plan import (
 )
 from splitbrain.experiments.define.plan.plan import LikePlan
 from splitbrain.experiments.define.plan.programs import has_programs
+from splitbrain.experiments.define.plan.unlisted_checks import with_unlisted_checks
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import OWN
 from splitbrain.experiments.define.spec import Point, Spec
@@ -100,6 +101,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         scenario=point.scenario or msgspec.UNSET,
         likes=tuple(_like_plan(like, file, workloads) for like in point.likes) or msgspec.UNSET,
     )
+    plan = with_unlisted_checks(plan)
     chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
     for seed, fields in zip(seeds(file), chaos, strict=True):
         yield _with_enough_clients(msgspec.structs.replace(plan, seed=seed, **fields), workloads)

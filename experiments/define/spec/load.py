@@ -137,7 +137,7 @@ def spec_of(
     setups = misleading_setups(files, likes, is_whole=not chosen)
     warnings += [problem_at(trees[index], likes[index], *oddity) for index, oddity in setups]
     idle = tuple(_idle(points, trees))
-    of_code = tuple(dict.fromkeys(_of_code(points, trees, fabric)))
+    of_code = tuple(dict.fromkeys(_of_code(points, trees)))
     built_in = set(map(str, BUILT_IN.values()))
     warnings = [*dict.fromkeys(each for each in warnings if each.file not in built_in), *idle, *of_code]
     return Spec(path=path, points=tuple(narrowed), warnings=tuple(warnings), idle=idle, merges=merges, of_code=of_code)
@@ -176,9 +176,9 @@ def _oddities(
                 yield problem
 
 
-def _of_code(points: Sequence[Point], trees: Sequence[Tree], fabric: str) -> Iterator[Problem]:
+def _of_code(points: Sequence[Point], trees: Sequence[Tree]) -> Iterator[Problem]:
     for point, tree in zip(points, trees, strict=True):
-        yield from (tree.problem(*named) for named in Warn.OWN_CLASS.of(warnings_for_code(point.file, fabric)))
+        yield from (tree.problem(*named) for named in Warn.OWN_CLASS.of(warnings_for_code(point.file)))
 
 
 def _blanks(tree: Tree) -> list[Named]:

@@ -18,6 +18,7 @@ from splitbrain.experiments.define.spec.keyspace_checks import odd_keyspaces
 from splitbrain.experiments.define.spec.latency import INSIDE_REGION_RTT_MS, WRITTEN
 from splitbrain.experiments.define.spec.leader_checks import short_election_timeouts
 from splitbrain.experiments.define.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.define.spec.own_invariants import checks_on_simulator
 from splitbrain.experiments.define.spec.parts import (
     all_regions,
     chosen,
@@ -102,7 +103,8 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
         from splitbrain.experiments.define.spec.preload_checks import odd_preload  # lazy: few files preload keys
 
         yield from Warn.IDLE_SETTING.of(odd_preload(file))
-    if len(checks_left_out(file)) == len(checks_of(file)) and not file.expect:
+    checks = checks_on_simulator(file) if FABRIC_TABLE[fabric].is_one_process else checks_of(file)
+    if len(checks_left_out(file)) == len(checks) and not file.expect:
         implicit = kind_in(file).implicit_checks
         effect = "nothing checks the values that clients get" if implicit else "the run is ok whatever happens"
         yield Warn.UNCHECKED.at((), f"neither check nor expect: {effect}")
@@ -110,23 +112,15 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
         yield from Warn.FEW_RUNS.of(_few_runs(file))
 
 
-def warnings_for_code(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Oddity]:
-    """The warnings for the user's classes that a valid file names, if it runs on this fabric."""
+def warnings_for_code(file: ExperimentFile) -> Iterator[Oddity]:
+    """The warnings for the user's classes that a valid file names."""
     if not (own := [system for system in systems_of(file).values() if system.name not in SYSTEMS]):
         return
-    from splitbrain.experiments.define.spec.code_warnings import (  # lazy: for users' classes
-        code_warnings,
-        has_own_invariants,
-    )
+    from splitbrain.experiments.define.spec.code_warnings import code_warnings  # lazy: for users' classes
 
-    checks = (*checks_of(file), *(expect.parse(line).checker for line in file.expect))
-    is_checked = any(split_check_name(name)[0] == "invariants" for name in checks if name)
-    could_be_checked = bool(checks_of(file)) and FABRIC_TABLE[fabric].is_one_process
     for system in own:
         kind: type = system.kind  # mypy does not see that `type[Actor]` is hashable
         yield from ((system.path[:-1], message) for message in code_warnings(kind))
-        if could_be_checked and not is_checked and has_own_invariants(system.kind):
-            yield ("check",), f"the invariants of {system.kind.__name__} are not checked; add invariants to check"
 
 
 def _beyond_fault_model(file: ExperimentFile) -> Iterator[Oddity]:

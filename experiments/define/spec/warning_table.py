@@ -22,7 +22,7 @@ class Warn(Enum):
     ETCD_MODEL = "Raft has settings of etcd, but runs without the [model of etcd](../systems/raft.md#like-etcd)."
     ELECTION_TIMEOUT = "The election timeout is too short for the round trip to a majority."
     ROUND_TRIPS = "A round trip under `latency` is zero, overridden, or to a region without servers."
-    OWN_CLASS = "A name in your class seems misspelled, or nothing checks its invariants."
+    OWN_CLASS = "A name in your class seems misspelled."
     STEP_TIMES = "A step comes too early or too late, or does not end as written."
     IDLE_STEP = "With its settings or targets, a step does nothing or less than it says."
     SERVERS_DOWN = "A step hits servers that are down, or is skipped because too many would be."

@@ -4,13 +4,15 @@ from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
-from splitbrain.chaos.effects import effects_of, hits_requests, links_hit, servers_hit
+from splitbrain.chaos.effects import effects_of, hits_requests, links_hit, restarts_with_all_writes, servers_hit
 from splitbrain.chaos.fault import Effect, Fault
 from splitbrain.chaos.tolerance import DelayLimit, Tolerance, declares_any_timing
 from splitbrain.chaos.user_fault import fault_named
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.define.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.define.spec.models import ExperimentFile
+from splitbrain.experiments.define.spec.own_invariants import checks_on_simulator
 from splitbrain.experiments.define.spec.parts import kind_in, own_settings, systems_of, workloads_of
 from splitbrain.experiments.measure.checkers.checker import split_check_name
 from splitbrain.experiments.measure.expect.grammar import VerdictIs, parse
@@ -106,7 +108,7 @@ def file_checks(file: ExperimentFile, judges: frozenset[str] | None) -> dict[str
         judges: the only checks to keep; None: all.
     """
     claims = [claim for line in file.expect if isinstance(claim := parse(line).claim, VerdictIs)]
-    checks = {claim.checker: dict[str, Any]() for claim in claims} | checks_of(file)
+    checks = {claim.checker: dict[str, Any]() for claim in claims} | checks_on_simulator(file)
     excused = {claim.checker for claim in claims if not claim.valid}
     return {name: checks[name] for name in checks if name not in excused and (judges is None or name in judges)}
 
@@ -124,11 +126,13 @@ def order_document(document: dict[str, Any], checks: dict[str, dict[str, Any]]) 
 def fault_model(space: SearchSpace, file: ExperimentFile, topology: Topology) -> FaultModel:
     """The faults of the file that an order may have too, where the file has them. Its mixes already fit its systems."""
     tolerances = _tolerances(space, file)
-    restarts = map(_parsed, filter(_comes_back, _faults_with(space, "restart")))
+    crashed = _servers(map(_parsed, filter(_comes_back, _faults_with(space, "restart"))), topology)
+    killed = _killed_servers(space, file, topology)
     duplicates = list(map(_parsed, _faults_with(space, "duplicate")))
     limit = _delay_limit(tolerances)
     return FaultModel(
-        crashing=_servers(restarts, topology),
+        crashing=tuple(sorted(killed.union(crashed))),
+        keeping_writes=killed.difference(crashed),
         most_crashing=min((most for most in map(Tolerance.most_down, tolerances) if most is not None), default=None),
         duplicates=_links(duplicates, topology),
         repeats_requests=_servers((fault for fault in duplicates if hits_requests(fault, topology)), topology),
@@ -137,12 +141,25 @@ def fault_model(space: SearchSpace, file: ExperimentFile, topology: Topology) ->
     )
 
 
-def _faults_with(space: SearchSpace, *effects: Effect) -> Iterator[_FileFault]:
-    """The file's faults, built-in or the user's, that have one of these effects."""
+def _killed_servers(space: SearchSpace, file: ExperimentFile, topology: Topology) -> frozenset[NodeId]:
+    """The servers that may restart with all their writes. A program can't: in an order it would lose its folder."""
+    faults = map(_parsed, filter(_comes_back, _faults(space)))
+    killed = frozenset(_servers(filter(restarts_with_all_writes, faults), topology))
+    programs = [service for service, system in systems_of(file).items() if issubclass(system.kind, ProcessActor)]
+    return killed.difference(*(topology.services[service] for service in programs))
+
+
+def _faults(space: SearchSpace) -> list[_FileFault]:
+    """The file's faults, built-in or the user's."""
     faults = [_FileFault(step["fault"], step.get("with"), "for" in step) for step in space.own]
     for kind in space.kinds:
         faults.append(_FileFault(kind.fault, kind.step[kind.fault], kind.lasts_ns is not None or "until" in kind.step))
-    return (fault for fault in faults if not set(effects).isdisjoint(effects_of(fault_named(fault.name))))
+    return faults
+
+
+def _faults_with(space: SearchSpace, *effects: Effect) -> Iterator[_FileFault]:
+    """The file's faults that have one of these effects."""
+    return (fault for fault in _faults(space) if not set(effects).isdisjoint(effects_of(fault_named(fault.name))))
 
 
 def _comes_back(fault: _FileFault) -> bool:
