@@ -10,6 +10,8 @@ from pathlib import Path
 
 from pathspec import GitIgnoreSpec
 
+from splitbrain.cluster.processes.git_excludes import exclude_files
+
 END = "\0"  # appended to patterns and paths, since pathspec would also match all that is below a matching folder
 
 
@@ -66,8 +68,34 @@ class IgnoreFiles:
         if folder not in self._patterns:
             is_repository = os.path.exists(folder / ".git") and self._tops.isdisjoint(folder.parents)
             above = [] if is_repository or folder == folder.parent else self.patterns(folder.parent)
-            self._patterns[folder] = [*reversed(_read(folder / self._name)), *above]
+            self._patterns[folder] = [*reversed(self._written_for(folder)), *above]
         return self._patterns[folder]
+
+    def _written_for(self, folder: Path) -> list[Pattern]:
+        """The patterns that are relative to this very folder, the weakest first."""
+        return _read(folder / self._name, folder)
+
+
+class GitIgnores(IgnoreFiles):
+    """All that git ignores: `.gitignore`, and with less weight `.git/info/exclude` and the user's global excludes."""
+
+    def __init__(self, tops: frozenset[Path]) -> None:
+        super().__init__(".gitignore", tops)
+
+    def _written_for(self, folder: Path) -> list[Pattern]:
+        excluded = []
+        if self._is_top_of_project(folder):
+            for file in exclude_files(folder):
+                excluded += _read(file, folder)
+        return [*excluded, *super()._written_for(folder)]
+
+    def _is_top_of_project(self, folder: Path) -> bool:
+        """Whether it is the top of a work tree, or would be after `git init`. A `.gitignore` counts there too."""
+        if os.path.exists(folder / ".git"):
+            return True
+        if folder not in self._tops:
+            return False
+        return not any(above in self._tops or os.path.exists(above / ".git") for above in folder.parents)
 
 
 def matches_name(name: str, glob: str) -> bool:
@@ -75,7 +103,7 @@ def matches_name(name: str, glob: str) -> bool:
     return fnmatchcase(name, re.sub(r"\\(.)|\[\^", lambda match: escape(match[1]) if match[1] else "[!", glob))
 
 
-def _read(file: Path) -> list[Pattern]:
+def _read(file: Path, folder: Path) -> list[Pattern]:
     if not os.path.isfile(file):
         return []
     patterns = []
@@ -83,5 +111,5 @@ def _read(file: Path) -> list[Pattern]:
         line = re.sub(r"(?<!\\) +$", "", os.fsdecode(data))
         if line and not line.startswith("#"):
             with suppress(ValueError, re.error):  # git skips a malformed line too
-                patterns.append(Pattern(line, file.parent))
+                patterns.append(Pattern(line, folder))
     return patterns

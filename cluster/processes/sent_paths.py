@@ -8,7 +8,7 @@ A file that the experiment names is sent. For any other path, the first of these
 3. A program's builds are sent. They are the `BUILD_FOLDERS` in the same places.
 4. What the user asks for is sent: a folder that the experiment names, and what a `!` in `.rayignore` matches.
 5. A path in a build stays only if a pattern names that part of the build, or its type of data.
-6. A path that `.rayignore` or else `.gitignore` lists stays, unless it is a compiled library that code may load.
+6. A path that `.rayignore` lists, or else git ignores, stays, unless it is a compiled library that code may load.
 7. Any other path is treated as its folder is.
 
 Unreadable and special files are skipped. A folder that stays is read only if it may hold something named or asked for.
@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.cluster.processes.bundle.folder import is_bundle
-from splitbrain.cluster.processes.ignore_files import IgnoreFiles, Pattern, matches_name
+from splitbrain.cluster.processes.ignore_files import GitIgnores, IgnoreFiles, Pattern, matches_name
 from splitbrain.cluster.store_folders import is_store, is_store_entry
 
 DEPENDENCY_FOLDERS = ("node_modules", "vendor", "deps", "site-packages", "__pypackages__")
@@ -33,13 +33,14 @@ CODE = COMPILED | {".py", ".js", ".mjs", ".cjs", ".rb", ".sh"}
 
 
 class UserFiles(NamedTuple):
-    """What an experiment needs of this machine, as absolute paths."""
+    """What an experiment needs of this machine. Paths are absolute."""
 
     folders: frozenset[Path] = frozenset()
     named: frozenset[Path] = frozenset()  # files that are sent even if their folder stays behind
     named_folders: frozenset[Path] = frozenset()  # these are sent even if they are ignored, but not all inside them
     programs: frozenset[Path] = frozenset()  # the folders of programs, whose dependencies and builds are sent
     bundles: frozenset[Path] = frozenset()  # the images of servers, which are never sent
+    variables: frozenset[str] = frozenset()  # the names of the environment variables that programs inherit
 
 
 class Kind(Enum):
@@ -56,7 +57,7 @@ class Selection:
 
     def __init__(self, files: UserFiles) -> None:
         self._files = files
-        self._git, self._ray = IgnoreFiles(".gitignore", files.folders), IgnoreFiles(".rayignore", files.folders)
+        self._git, self._ray = GitIgnores(files.folders), IgnoreFiles(".rayignore", files.folders)
         self._above_programs = {folder for path in files.programs for folder in (path, *path.parents)}
         self._above_named = {folder for path in files.named | files.folders for folder in path.parents}
         self._is_store = cache(is_store)
