@@ -17,6 +17,7 @@ from ray import cloudpickle
 
 from splitbrain.cluster import user_payload
 from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.processes.inherited_variables import inherited_values, sent_variables
 from splitbrain.cluster.processes.sent_folders import archive_of, extract, is_here
 from splitbrain.cluster.processes.sent_paths import UserFiles
 from splitbrain.cluster.ray_fabric.hosts.remote_folder import hold_folder, leave
@@ -35,17 +36,19 @@ class Sent(NamedTuple):
     name: str  # of the temporary folder for a machine's copy
     archive: Any  # the reference to an `Archive`
     working_folder: str  # of the sender
+    variables: tuple[tuple[str, str], ...] = ()  # the names and values of those that programs inherit
 
 
 def send(files: UserFiles | None, address: str | None) -> Sent | None:
     """Give files to the cluster that this process has joined, and say so. None if it needs none. Raises FabricError."""
     if files is None or not any(files) or not joins_cluster(address):
         return None
+    variables = tuple(inherited_values(files.variables).items())
     archive = archive_of(files)
     if files not in _announced:
         _announced.add(files)
         show_notes(archive.notes)
-    return Sent(f"splitbrain-{secrets.randbits(64)}", ray.put(archive), os.getcwd())
+    return Sent(f"splitbrain-{secrets.randbits(64)}", ray.put(archive), os.getcwd(), variables)
 
 
 def pack(value: Any, sent: Sent | None = None) -> Payload:
@@ -55,7 +58,10 @@ def pack(value: Any, sent: Sent | None = None) -> Payload:
 
 
 def unpack(parcel: Payload) -> Any:
-    """The value, in a process of Ray, which from now on uses the files that were sent. Raises FabricError."""
+    """The value, in a process of Ray, which from now on uses what was sent. Raises FabricError."""
+    sent_variables.clear()
+    if parcel.sent is not None:
+        sent_variables.update(parcel.sent.variables)
     return user_payload.unpack(parcel._replace(copies={} if parcel.sent is None else _receive(parcel.sent)))
 
 

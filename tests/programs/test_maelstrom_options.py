@@ -170,4 +170,4 @@ def test_a_variable_for_logging_is_passed_on_or_named(monkeypatch):
     monkeypatch.setenv("RUST_LOG", "debug")
     assert "--env RUST_LOG" in file_of("")[1]
     file, warnings = file_of("--env RUST_LOG")
-    assert (file["system"]["program"]["env"], warnings) == ({"RUST_LOG": "debug"}, "")
+    assert (file["system"]["program"]["inherited_variables"], warnings) == (["RUST_LOG"], "")

@@ -140,6 +140,7 @@ def options_of(given: dict[str, Any]) -> Options:
         warn(f"--nemesis {','.join(idle)} has no effect on one server")
     if clients < servers and not is_for_each:
         warn(f"--concurrency: {few_clients(clients, servers)}; use 1n or more")
+    environment = _environment(given["env"])
     return Options(
         workload=given["workload"],
         command=shlex.join((_program(given["program"]), *given["arguments"])),
@@ -152,20 +153,21 @@ def options_of(given: dict[str, Any]) -> Options:
         nemesis_interval_s=given["nemesis_interval"],
         availability=given["availability"],
         consistency_models=given["consistency_models"],
-        env=_environment(given["env"]),
+        env={name: value for name, value in environment.items() if value is not None},
+        inherited_variables=tuple(name for name, value in environment.items() if value is None),
         bounds=_bounds(given),
         **{name: given[name] for name in ("latency_dist", "topology", "clock", "date", *KEY_SETTINGS)},
     )
 
 
-def _environment(variables: tuple[str, ...]) -> dict[str, str]:
-    """The values of --env. Raises BadRequest."""
+def _environment(variables: tuple[str, ...]) -> dict[str, str | None]:
+    """The values of --env; None for a variable that is inherited, whose value must not be stored. Raises BadRequest."""
     environment = {}
     for variable in variables:
         name, equals, value = variable.partition("=")
         if not equals and name not in os.environ:
             raise BadRequest(f"--env: {name!r} is not set here; write NAME=VALUE")
-        environment[name] = value if equals else os.environ[name]
+        environment[name] = value if equals else None
     for name in LOG_VARIABLES:
         if name in os.environ and name not in environment:
             warn(f"the program does not inherit {name}; add --env {name}")

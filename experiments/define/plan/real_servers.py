@@ -14,6 +14,7 @@ from splitbrain.cluster.ray_job import cluster_address
 from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.experiments.define.plan.actors import class_of, system_in_plan
 from splitbrain.experiments.define.plan.plan import Plan
+from splitbrain.experiments.define.plan.programs import has_programs
 from splitbrain.experiments.define.plan.stored import stand_in
 from splitbrain.experiments.text.bad_request import BadRequest
 
@@ -67,11 +68,16 @@ def _own_clients(plan: Plan) -> Iterator[str]:
 
 
 def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
-    """Raise FabricError if this machine can't run the real servers of these plans.
+    """Raise FabricError if this machine can't run the real servers of these plans, or lacks a program's variable.
 
-    With the address of a Ray cluster they may run on other machines, so each host checks its own. Their
+    With the address of a Ray cluster servers may run on other machines, so each host checks its own. Their
     images must pass `check_images` here too, since a stored run is compared with this machine's files.
     """
+    plans = list(plans)
+    for plan in filter(has_programs, plans):
+        from splitbrain.cluster.processes.inherited_variables import inherited_values  # lazy: few have programs
+
+        inherited_values(plan.system.settings.get("inherited_variables", ()))
     plans = list(filter(has_real_servers, plans))
     check_images(plans)
     if not plans or cluster_address(address) not in (None, "local"):

@@ -20,6 +20,7 @@ from splitbrain.experiments.define.spec.relative_paths import FOLDER, experiment
 COMMANDS = (".program.command", ".system.settings.command")  # in a document, and in a plan
 PROFILES = (".capacity", ".latency", ".latency.file")  # a hunt's workers read them; a plan has their content
 IMAGES = (".server.image", ".system.settings.image")  # in a document, and in a plan
+VARIABLES = (".program.inherited_variables", ".system.settings.inherited_variables")  # in a document, and in a plan
 CLASS = re.compile(r"(.+\.py):\w+")
 IN_CLIENT_DIR = re.compile(r"""\$\{?CLIENT_DIR\}?"?/([^\s"';:|&<>()]+)""")
 WORD = re.compile(r"""[^\s"';:|&<>()=]+""")
@@ -56,7 +57,15 @@ def user_files(experiment: object) -> UserFiles:
         named_folders=frozenset(experiments | programs),
         programs=frozenset(programs),
         bundles=frozenset(_absolute(text) for key, text in texts if key.endswith(IMAGES) and is_bundle(text)),
+        variables=_inherited_by_programs(texts),
     )
+
+
+def _inherited_by_programs(texts: set[tuple[str, str]]) -> frozenset[str]:
+    """The variables that programs inherit, if they are set. Real servers get those of their own machine."""
+    if not any(key.endswith(COMMANDS) for key, _ in texts):
+        return frozenset()
+    return frozenset(text for key, text in texts if key.endswith(VARIABLES) and text in os.environ)
 
 
 def _texts(value: object, key: str) -> Iterator[tuple[str, str]]:

@@ -4,7 +4,11 @@ from typing import Any
 
 IF_ABSENT: dict[str, dict[str, Any]] = {
     "actors.key_generations:RotatingWorkload": {"rotate_after": "never"},
-    "actors.programs.program:ProgramSettings": {"date": "2023-11-14T22:13:20", "java_batch": False},
+    "actors.programs.program:ProgramSettings": {
+        "date": "2023-11-14T22:13:20",
+        "inherited_variables": (),
+        "java_batch": False,
+    },
     "actors.protocols.dynamo.client:ContextWorkload": {"once": False},
     "actors.protocols.dynamo.settings:DynamoKeywordSettings": {
         "announce_members": False,

@@ -64,6 +64,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     clock: str | None
     date: str | None
     env: dict[str, str]
+    inherited_variables: tuple[str, ...]
     bounds: dict[str, float]  # by the keys of BOUNDS
 
 
@@ -76,7 +77,9 @@ def experiment_of(options: Options, seed: int) -> dict[str, Any]:
         options.nemeses, seed=seed, servers=options.servers, duration_ns=duration_ns, interval_ns=interval_ns
     )
     checks = _level_checks(options) if workload.checks is None else workload.checks
-    program = {"command": options.command, "clock": options.clock, "date": options.date, "env": options.env or None}
+    program: dict[str, Any] = {"command": options.command, "clock": options.clock, "date": options.date}
+    program["env"] = options.env or None
+    program["inherited_variables"] = list(options.inherited_variables) or None
     expect = [] if options.availability is None else [f"ok_fraction >= {_decimal(options.availability)}"]
     for option, bound in options.bounds.items():
         unit = "ms" if BOUNDS[option].endswith("_ms") else ""
