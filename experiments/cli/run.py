@@ -33,7 +33,14 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, ending_of
-from splitbrain.experiments.views.terminal.group_answer import group_cases, group_document, judged_together, table_cases
+from splitbrain.experiments.views.terminal.group_answer import (
+    answer_about_runs,
+    group_cases,
+    group_document,
+    judged_together,
+    name_stored_runs,
+    table_cases,
+)
 from splitbrain.experiments.views.terminal.junit import junit_option
 from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
@@ -143,7 +150,7 @@ def run(
     if not quiet:
         print_reused(sum(done.is_reused for done in finished), len(request.plans))
     analyse = partial(answer, finished, group, total=len(request.plans), is_full=full)
-    result = analyse() if quiet else _with_progress(analyse, len(finished))
+    result = answer_about_runs(analyse if quiet else partial(_with_progress, analyse, len(finished)), store, group)
     if request.originals:
         _note_other_runs(request, finished, result.document, quiet=quiet)
     if not twice or result.code not in (OK, NOT_OK):
@@ -248,7 +255,7 @@ def run_all(
         _exported(batch, metrics_port, remote_write, plans=wanted.plans) as batch,
         _watch(batch.plans, quiet, address) as watch,
         _sending_notes(address, quiet=quiet),
-        _interruptible(),
+        _interruptible(batch, finished),
     ):
         for index, done in run_batch(batch, unwatched if isinstance(watch, _NoWatch) else watch):
             if isinstance(done, InvalidFile):
@@ -306,9 +313,14 @@ def _exported(batch: Batch, port: int | None, url: str | None, *, plans: Sequenc
         yield msgspec.structs.replace(batch, metered=True, export=metrics.export)
 
 
-def _interruptible() -> contextlib.AbstractContextManager[None]:
+@contextlib.contextmanager
+def _interruptible(batch: Batch, finished: dict[int, Finished]) -> Iterator[None]:
     """Let an interrupt end the runs; the finished ones are still reported."""
-    return contextlib.suppress(KeyboardInterrupt)
+    try:
+        yield
+    except KeyboardInterrupt:
+        if not finished and name_stored_runs(batch.store, batch.group):  # it came while the first run was stored
+            raise
 
 
 def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = False) -> Answer:
@@ -331,6 +343,8 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
     try:
         ending = ending_of(finished) if has_screen and not is_json_output() else NO_ENDING
     except KeyboardInterrupt:  # the runs keep their cases in the JUnit file
+        if finished:
+            name_stored_runs(finished[0].path.parent, group)
         print_to_stderr("interrupted")
         has_screen, code = False, INTERRUPTED
 

@@ -47,6 +47,7 @@ from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.tradeoff import LATENCY, chart_points, points_of, tradeoff_lines
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending, ending_of, verdict_document
 from splitbrain.experiments.views.terminal.fitting import print_lines
+from splitbrain.experiments.views.terminal.group_answer import answer_about_runs, naming_stored_runs
 from splitbrain.experiments.views.terminal.group_view import print_group
 from splitbrain.experiments.views.terminal.harms_view import width_of
 from splitbrain.experiments.views.terminal.output import (
@@ -112,17 +113,19 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
         word = f"lost: {row.lost}" if row.lost or row.summary is None else ended(row.summary).plain
         stderr.print(f"[{done}/{total}] {names[point_name(row.plan)]} seed {row.plan.seed}: {word}", soft_wrap=True)
 
-    with begin_sweep(grid, store) as begun:
+    with begin_sweep(grid, store) as begun, naming_stored_runs(store, begun.group):
         grid = begun.sweep
         for note in grid.notes:
             print_to_stderr(note)
         write_plan(grid, store)
         rows = finish_sweep(begun, store, address=options["address"], on_row=report, jobs=options.get("jobs"))
     print_reused(sum(row.is_reused for row in rows), len(rows))
-    path = write_parquet(grid, rows, store)
-    return _answer(
-        grid, measured_together(rows), path, is_full=options.get("full", False), chosen=options.get("metrics", ())
-    )
+
+    def analyse() -> Answer:
+        path, is_full = write_parquet(grid, rows, store), options.get("full", False)
+        return _answer(grid, measured_together(rows), path, is_full=is_full, chosen=options.get("metrics", ()))
+
+    return answer_about_runs(analyse, store, begun.group)
 
 
 def _planned(file: Path, options: dict[str, Any]) -> Sweep:

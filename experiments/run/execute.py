@@ -4,7 +4,7 @@ import gc
 import secrets
 import shutil
 import traceback
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator
 from contextlib import closing, contextmanager, nullcontext, suppress
 from functools import partial
 from pathlib import Path
@@ -15,36 +15,28 @@ from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Pro
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.failures import ActorMistake, CannotStep, ClientMistake, OutsideWrite
 from splitbrain.cluster.journal import Follow, Written
-from splitbrain.cluster.sim.interrupts import watched
+from splitbrain.cluster.sim.interrupts import Interrupts, watched
 from splitbrain.cluster.user_class import load_module
 from splitbrain.cluster.user_state import has_users_servers
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
-from splitbrain.experiments.define.plan.programs import address_notes, clock_of, has_programs, on_best_clock
+from splitbrain.experiments.define.plan.programs import clock_of, has_programs, on_best_clock
 from splitbrain.experiments.define.plan.real_servers import has_real_servers, load_clients
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.user_classes import has_user_code
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.define.spec.systems import user_code_error
-from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
-from splitbrain.experiments.results.impact.runs import impact_in, impact_of_new_run, with_checks_and_doubles
-from splitbrain.experiments.results.judge import Judged, judge_run
-from splitbrain.experiments.results.judge.judge import with_verdicts
-from splitbrain.experiments.results.store import Origin, StoreError, Summary, create, drop_journals
-from splitbrain.experiments.results.store.errors import is_out_of_memory
+from splitbrain.experiments.results.store import StoreError, Summary, create, drop_journals
+from splitbrain.experiments.results.store.description import SUMMARY
+from splitbrain.experiments.results.store.errors import is_interrupt, is_out_of_memory
 from splitbrain.experiments.results.store.folder import OpenRun
 from splitbrain.experiments.results.store.recorded import Entries
-from splitbrain.experiments.results.store.summary import Anomaly
+from splitbrain.experiments.results.store.tables import HISTORY
 from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.analysis import Analysis
 from splitbrain.experiments.run.collecting import seldom_collected
-from splitbrain.experiments.run.effects import effects_of
-from splitbrain.experiments.run.first_leader import first_leader
 from splitbrain.experiments.run.recorder import RunRecorder
-
-NOTHING = FabricResult(digest=None, messages=0, wall_s=0.0, virtual_s=None, interrupted=True)
-UNJUDGED = Judged(verdicts={}, metrics={}, expect=(), ok=False)
 
 
 class Finished(msgspec.Struct, frozen=True, kw_only=True):
@@ -98,7 +90,8 @@ def execute(
         replaces: the folder of an earlier run of the plan in this group. It is removed only if this run is complete.
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code;
-        KeyboardInterrupt if that comes before anything is recorded, and then no folder is left.
+        KeyboardInterrupt if that comes before anything is recorded, and then no folder is left; also if it comes while
+        the summary is written, and then the run is stored whole.
     """
     plan = to_run(plan)
     load_clients(plan)
@@ -181,38 +174,52 @@ class _Execution(msgspec.Struct, frozen=True):
             _written(folder, plan),
             closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
         ):
-            result, failed, watch = NOTHING, None, _LastProgress(self.watch)
+            analysis, repetition = Analysis(plan), None
             try:
-                try:
-                    result = self._on_fabric(plan, folder, recorder.follow, watch)
-                except FabricError:
-                    watch.repeat()  # the signal that interrupts the command may have ended the fabric first
+                self._run_fabric(analysis, folder, recorder, may_fall_back=may_fall_back)
+                result = analysis.result
+                if note is not None:
+                    analysis.result = result = msgspec.structs.replace(result, notes=(note, *result.notes))
+                if not (analysis.failed or result.interrupted) and (result.shared or _hosts_share_classes(plan)):
+                    from splitbrain.experiments.run import shared_state  # lazy: few runs need it
+
+                    analysis.result, repetition, analysis.added = shared_state.with_repetition(plan, result)
+                analysis.judge(recorder, self.watch)
+                analysis.measure_harms(folder.path)
+                finished = _close(folder, analysis, recorder, replaces=self.replaces)
+            except BaseException as error:
+                if not is_interrupt(error) or (folder.path / SUMMARY).exists():
                     raise
-                result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
-                watch.report_end()
-            except KeyboardInterrupt:  # it came outside the fabric; NOTHING marks the run as interrupted
                 if _is_empty(folder.path):
                     shutil.rmtree(folder.path, ignore_errors=True)
                     raise
-            except Exception as error:
-                if may_fall_back and isinstance(error, CannotStep):
-                    shutil.rmtree(folder.path, ignore_errors=True)
-                    raise
-                if (failed := failure_of(error, plan)) is None:
-                    raise
-            if note is not None:
-                result = msgspec.structs.replace(result, notes=(note, *result.notes))
-            repetition = None
-            added: Mapping[str, Verdict] = {}
-            if not (failed or result.interrupted) and (result.shared or _hosts_share_classes(plan)):
-                from splitbrain.experiments.run import shared_state  # lazy: few runs need it
-
-                result, repetition, added = shared_state.with_repetition(plan, result)
-            finished = _close(
-                folder, plan, result, recorder, failed=failed, watch=self.watch, added=added, replaces=self.replaces
-            )
+                analysis.is_cut_short = True
+                finished = _close(folder, analysis, recorder, replaces=self.replaces)
         again = msgspec.structs.replace(self, simulated=None, watch=unwatched)
         return finished if repetition is None else shared_state.instead_of(finished, repetition, again.run)
+
+    def _run_fabric(self, analysis: Analysis, folder: OpenRun, recorder: RunRecorder, *, may_fall_back: bool) -> None:
+        """Give an analysis the fabric's result, or the reason why that has failed."""
+        watch = _LastProgress(self.watch)
+        try:
+            try:
+                result = self._on_fabric(analysis.plan, folder, recorder.follow, watch)
+            except FabricError:
+                watch.repeat()  # the signal that interrupts the command may have ended the fabric first
+                raise
+            analysis.result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
+            watch.report_end()
+        except KeyboardInterrupt:  # it came outside the fabric; what was recorded is still checked
+            if _is_empty(folder.path):
+                raise
+            analysis.is_cut_short = True
+        except Exception as error:
+            if may_fall_back and isinstance(error, CannotStep):
+                shutil.rmtree(folder.path, ignore_errors=True)
+                raise
+            analysis.failed = failure_of(error, analysis.plan)
+            if analysis.failed is None:
+                raise
 
     def _on_fabric(
         self, plan: Plan, folder: OpenRun, follow: Follow, watch: Callable[[Progress], None]
@@ -320,6 +327,8 @@ def _written(folder: OpenRun, plan: Plan) -> Iterator[None]:
 
 def _is_empty(folder: Path) -> bool:
     """Whether the nodes of a run have written nothing yet, neither a journal nor a log."""
+    if (folder / HISTORY).exists():  # the tables have replaced the journals
+        return False
     return not any(path.is_file() and path.stat().st_size for path in folder.glob("*/**/*"))
 
 
@@ -331,68 +340,21 @@ def _has_record(folder: Path, plan: Plan) -> bool:
         return False
 
 
-def _close(
-    folder: OpenRun,
-    plan: Plan,
-    result: FabricResult,
-    recorder: RunRecorder,
-    *,
-    failed: str | None,
-    watch: Callable[[Progress], None],
-    added: Mapping[str, Verdict],
-    replaces: Path | None,
-) -> Finished:
-    """Finalise and judge the recording, and write the summary. A second interrupt skips the judging."""
-    recording, judged, effects, leader, impact = None, UNJUDGED, None, "", None
-    anomalies: dict[str, Anomaly] = {}
-    interrupted = result.interrupted and failed is None
-    try:
-        if not failed and (outcome := recorder.outcome()) is not None:
-            judged, effects, leader, anomalies, impact = outcome
-        else:
-            recording, known = recorder.finish()
-            if not failed:
-                with watched(bool(plan.own_functions)):
-                    impact_of = partial(impact_in, plan, recording)
-                    judged = judge_run(plan, recording, too_small=result.too_small, known=known, impact_of=impact_of)
-                anomalies = anomalies_of(judged.verdicts, recording)
-        if plan.crash_points and not failed and not interrupted:
-            # Lazy: few plans have crash points.
-            from splitbrain.experiments.run.crash_points import why_no_crash_points, with_crash_points
+def _close(folder: OpenRun, analysis: Analysis, recorder: RunRecorder, *, replaces: Path | None) -> Finished:
+    """Store the summary of an analysis. A signal waits until that is done, or the run would be left cut off."""
+    with Interrupts():
+        recorder.close()  # after an interrupt a second process may still write
+        plan, summary = analysis.plan, analysis.summary(folder)
+        if has_real_servers(plan):
+            from splitbrain.experiments.run.kept_files import keep_or_remove_files  # lazy: few plans have real servers
 
-            if why_no_crash_points(plan) is None:
-                judged = with_crash_points(plan, judged, watch)
-    except KeyboardInterrupt:
-        interrupted = True
-    except StoreError:
-        if failed is None:
-            raise
-    judged = with_verdicts(judged, added)
-    summary = summarise(folder, plan, result, judged=judged)
-    summary = msgspec.structs.replace(
-        summary,
-        ok=judged.ok and not interrupted and failed is None,
-        interrupted=interrupted,
-        failed=failed,
-        effects=effects if recording is None else effects_of(plan, recording),
-        first_leader=leader if recording is None else first_leader(recording),
-        anomalies=anomalies,
-        impact=impact
-        if recording is None
-        else impact_of_new_run(folder.path, plan, recording, judged.metrics, judged.verdicts.values()),
-    )
-    summary = with_checks_and_doubles(summary)
-    if has_real_servers(plan):
-        from splitbrain.experiments.run.kept_files import keep_or_remove_files  # lazy: few plans have real servers
+            summary = keep_or_remove_files(folder.path, summary)
+        if has_user_code(plan):
+            from splitbrain.experiments.results.store.inputs import note_edits  # lazy: only for the user's code
 
-        summary = keep_or_remove_files(folder.path, summary)
-    recorder.close()  # after an interrupt a second process may still write
-    if has_user_code(plan):
-        from splitbrain.experiments.results.store.inputs import note_edits  # lazy: only for the user's code
-
-        note_edits(folder.path.parent, folder.origin.group)
-    _finish(folder, summary, replaces)
-    return Finished(path=folder.path, plan=plan, summary=summary, recording=recording)
+            note_edits(folder.path.parent, folder.origin.group)
+        _finish(folder, summary, replaces)
+    return Finished(path=folder.path, plan=plan, summary=summary, recording=analysis.recording)
 
 
 def _finish(folder: OpenRun, summary: Summary, replaces: Path | None) -> None:
@@ -408,43 +370,3 @@ def _finish(folder: OpenRun, summary: Summary, replaces: Path | None) -> None:
     drop_journals(folder.path)
     if hidden is not None:
         shutil.rmtree(hidden, ignore_errors=True)
-
-
-def _left_out(plan: Plan) -> Iterator[str]:
-    """The parts of a plan that its fabric can't carry out, as notes for the summary."""
-    if not plan.crash_points:
-        return
-    from splitbrain.experiments.run.crash_points import why_no_crash_points  # lazy: few plans have crash points
-
-    if (reason := why_no_crash_points(plan)) is not None:
-        yield f"crash_points: {reason}"
-
-
-def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judged) -> Summary:
-    """The results of the fabric and the checkers, in one object."""
-    origin: Origin = folder.origin
-    return Summary(
-        run=origin.run,
-        dir=str(folder.path),
-        experiment=plan.experiment,
-        variant=plan.variant,
-        fabric=plan.fabric,
-        seed=plan.seed,
-        params=plan.params,
-        digest=result.digest,
-        verdicts=judged.verdicts,
-        expect=judged.expect,
-        metrics=judged.metrics,
-        no_value=judged.no_value,
-        messages=result.messages,
-        wall_s=result.wall_s,
-        virtual_s=result.virtual_s,
-        ok=judged.ok,
-        untested=judged.untested,
-        notes=(*result.notes, *address_notes(plan), *_left_out(plan), *judged.notes),
-        too_small=result.too_small,
-        start_s=result.start_s,
-        memory_mb=result.memory_mb,
-        machines=result.machines,
-        lost_clients=judged.lost_clients,
-    )

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import Any
 from unittest.mock import Mock
 
@@ -98,7 +99,7 @@ def stopped_in(step: str, stop: type[BaseException], file: Path, store: Path) ->
             return
 
 
-@pytest.mark.parametrize("step", ["recorder.RunRecorder.finish", "execute.judge_run"])
+@pytest.mark.parametrize("step", ["recorder.RunRecorder.finish", "analysis.judge_run"])
 @pytest.mark.parametrize(
     ("stop", "state", "ok"), [(Killed, "cut off", None), (KeyboardInterrupt, "interrupted", False)]
 )
@@ -117,10 +118,71 @@ def test_a_run_that_was_stopped_while_it_was_summed_up_shows_the_metrics_of_a_wh
     assert contents(run.path) == before
 
 
+def signalled_in(step: str, number: int, patch: pytest.MonkeyPatch) -> None:
+    """Let a signal arrive just before the first call of a function."""
+    original, signals = resolve_name(f"splitbrain.experiments.{step}"), [number]
+
+    def signalled(*arguments: Any, **options: Any) -> Any:
+        if signals:
+            signal.raise_signal(signals.pop())
+        return original(*arguments, **options)
+
+    patch.setattr(f"splitbrain.experiments.{step}", signalled)
+
+
+@pytest.mark.parametrize(
+    ("step", "state"),
+    [
+        ("run.execute._hosts_share_classes", "interrupted"),
+        ("run.analysis.anomalies_of", "interrupted"),
+        ("run.analysis.effects_of", "interrupted"),
+        ("results.harms.evidence.file.write_evidence", "interrupted"),
+        ("results.impact.run_impact.impact_of", "interrupted"),
+        ("run.execute._close", "interrupted"),
+        ("run.analysis.with_checks_and_doubles", "complete"),
+        ("run.execute._finish", "complete"),
+        ("run.execute.drop_journals", "complete"),
+        ("cli.run.judged_together", "complete"),
+        ("cli.run.ending_of", "complete"),
+    ],
+)
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_in_any_step_of_the_analysis_leaves_a_whole_run_and_names_it(
+    step: str, state: str, number: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    signalled_in(step, number, monkeypatch)
+    said = splitbrain("run", write(tmp_path, SHORT), store=tmp_path)
+    (run,) = runs(tmp_path)
+    assert (said.code, run.state, run.summary.ok) == (130, state, state == "complete")
+    assert run.origin.run in said.err
+    assert "no finished run" not in said.out
+    assert "latency_p50_ms" in splitbrain("show", "--json", store=tmp_path).document["metrics"]
+    assert splitbrain("report", store=tmp_path).code == 0
+
+
+def test_a_second_signal_ends_the_measuring_of_harms_and_the_run_is_still_whole(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for step in ("judge_run", "impact_of_new_run", "summarise"):
+        signalled_in(f"run.analysis.{step}", signal.SIGINT, monkeypatch)
+    said = splitbrain("run", write(tmp_path, SHORT), store=tmp_path)
+    (run,) = runs(tmp_path)
+    assert (said.code, run.state, run.origin.run in said.err) == (130, "interrupted", True)
+
+
+@pytest.mark.parametrize("step", ["cli.sweep.write_parquet", "cli.sweep._show"])
+def test_a_sweep_that_is_interrupted_after_its_runs_names_them(
+    step: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    signalled_in(step, signal.SIGINT, monkeypatch)
+    said = splitbrain("sweep", write(tmp_path, SHORT), "--over", "cluster.fsync=1ms,2ms", "--jobs", 1, store=tmp_path)
+    assert f"2 runs stored: `splitbrain show {runs(tmp_path)[0].origin.group}`" in said.err
+
+
 def test_measuring_a_stopped_run_executes_none_of_its_code(tmp_path: Path) -> None:
     trace, store = tmp_path / "executed", tmp_path / "s"
     write(tmp_path, OWN.format(trace=str(trace)), "own.py")
-    stopped_in("execute.judge_run", Killed, write(tmp_path, SHORT + "metrics: [own.py:answers]\n"), store)
+    stopped_in("analysis.judge_run", Killed, write(tmp_path, SHORT + "metrics: [own.py:answers]\n"), store)
     trace.unlink()
     command = [sys.executable, "-m", "splitbrain", "show", "--store", store]  # this process has loaded the file
     shown = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout

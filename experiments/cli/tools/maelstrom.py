@@ -24,6 +24,7 @@ from splitbrain.experiments.tools.maelstrom.experiment import Options, experimen
 from splitbrain.experiments.tools.maelstrom.results import results_of
 from splitbrain.experiments.tools.maelstrom.store import write_results
 from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
+from splitbrain.experiments.views.terminal.group_answer import name_stored_runs, naming_stored_runs
 from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
     OK,
@@ -47,6 +48,7 @@ OPTION_OF_KEY = {
     "duration": "--time-limit",
     "chaos": "--nemesis",
     "env": "--env",
+    "inherited_variables": "--env",
     "date": "--date",
     **{key: f"--{key.replace('_', '-')}" for key in ("rate", "latency", "clock", "key_count", "max_txn_length")},
     "max_writes_per_key": "--max-writes-per-key",
@@ -109,10 +111,11 @@ def run_test(store: Path, **given: Any) -> Answer:
     tests = []
     for seed in range(given["seed"], given["seed"] + given["test_count"]):
         done = _run(options, seed, store, group)
-        recording = done.recording or load_recording(done.path)
-        results = results_of(options, done.summary, recording)
-        folder = write_results(options.workload, results, recording, done.path)
-        maelstrom_view.print_logs(done, recording, given)
+        with naming_stored_runs(store, group):
+            recording = done.recording or load_recording(done.path)
+            results = results_of(options, done.summary, recording)
+            folder = write_results(options.workload, results, recording, done.path)
+            maelstrom_view.print_logs(done, recording, given)
         tests.append(maelstrom_view.TestRun(done.summary, results, folder))
         if results["valid?"] is not True:
             break
@@ -133,6 +136,7 @@ def _run(options: Options, seed: int, store: Path, group: str) -> Finished:
     if finished and finished[0].summary.failed is not None:
         raise FabricError(finished[0].summary.failed)
     if not finished or finished[0].summary.interrupted:
+        name_stored_runs(store, group)
         raise KeyboardInterrupt
     return finished[0]
 

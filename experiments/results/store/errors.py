@@ -73,6 +73,12 @@ def suspecting_damage() -> Iterator[None]:
         _unverified.reset(token)
 
 
+def is_interrupt(error: BaseException) -> bool:
+    """Whether Ctrl-C has caused an error. DuckDB raises its own in place of KeyboardInterrupt."""
+    is_of_query = isinstance(error, RuntimeError) and str(error) == "Query interrupted"
+    return is_of_query or isinstance(error, KeyboardInterrupt)
+
+
 def is_out_of_memory(error: BaseException) -> bool:
     """Whether Python or DuckDB ran out of memory. Does not import DuckDB, which a short run does not need."""
     return isinstance(error, MemoryError) or type(error).__name__ == "OutOfMemoryException"

@@ -1,6 +1,8 @@
-"""The JSON result of a command that ran several runs."""
+"""The result of a command that ran several runs: its JSON, its test cases, and its line after an interrupt."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -8,9 +10,12 @@ import msgspec
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
+from splitbrain.experiments.results.store.errors import is_interrupt
 from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.text.folding import print_to_stderr
+from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.terminal.ending import ending_of, verdict_document
-from splitbrain.experiments.views.terminal.output import Case, is_json_output
+from splitbrain.experiments.views.terminal.output import Answer, Case, is_json_output
 
 if TYPE_CHECKING:
     from splitbrain.experiments.results.survival.table import Survival
@@ -70,3 +75,33 @@ def group_document(done: Sequence[Finished], group: str, together: GroupJudgemen
         "ok": together.ok,
         **({"verdict": verdict} if verdict else {}),
     } | ({"scenarios": table.to_json()} if (table := survival_in(done)) else {})
+
+
+def name_stored_runs(store: Path, group: str) -> bool:
+    """Print a line that names the runs of a group. Returns whether the store has any."""
+    from splitbrain.experiments.results.store.index import entries  # lazy: only an interrupt needs it
+    from splitbrain.experiments.views.terminal.group_view import store_option_of  # lazy: it imports the tables
+
+    runs = [entry.run for entry in entries(store) if entry.group == group]
+    if runs:
+        name = runs[0] if len(runs) == 1 else group
+        print_to_stderr(f"{counted(len(runs), 'run')} stored: `splitbrain show {name}{store_option_of(store)}`")
+    return bool(runs)
+
+
+@contextmanager
+def naming_stored_runs(store: Path, group: str) -> Iterator[None]:
+    """Name the runs of a group if the block is interrupted."""
+    try:
+        yield
+    except BaseException as error:
+        if is_interrupt(error):
+            name_stored_runs(store, group)
+        raise
+
+
+def answer_about_runs(analyse: Callable[[], Answer], store: Path, group: str) -> Answer:
+    """The answer about a group's stored runs. They are named if its computation or its view is interrupted."""
+    with naming_stored_runs(store, group):
+        answer = analyse()
+    return answer._replace(view=naming_stored_runs(store, group)(answer.view))

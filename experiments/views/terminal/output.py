@@ -23,7 +23,7 @@ from splitbrain.cluster.failures import FabricError, OutsideWrite
 from splitbrain.experiments.define.spec import InvalidFile, Problem
 from splitbrain.experiments.define.spec.catalogue import experiment_file, names_of_experiments
 from splitbrain.experiments.results.store import StoreError
-from splitbrain.experiments.results.store.errors import is_out_of_memory, suspecting_damage
+from splitbrain.experiments.results.store.errors import is_interrupt, is_out_of_memory, suspecting_damage
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr, screen_width
 from splitbrain.experiments.text.plurals import counted
@@ -190,7 +190,7 @@ def answer_of(command: Command, options: dict[str, Any]) -> Answer:
         problem = Problem(*line, "it calls exit(); raise an exception instead")
         return refusal([text(problem)], problems=[problem])
     except Exception as error:
-        if isinstance(error, RuntimeError) and str(error) == "Query interrupted":  # as DuckDB reports Ctrl-C
+        if is_interrupt(error):
             return refusal(["interrupted"], code=INTERRUPTED)
         if (fault := resource_error(error)) is None:
             raise

@@ -16,8 +16,7 @@ from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.cluster.ray_fabric import memory
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store.folder import OpenRun
-from splitbrain.experiments.run import execute as executing
-from splitbrain.experiments.run import overlap
+from splitbrain.experiments.run import analysis, overlap
 from splitbrain.experiments.run.batch import ends_batch
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.run.overlap import is_spoiled, most_at_once, overlapped
@@ -95,7 +94,7 @@ def complete_runs(store):
 
 
 def test_a_run_is_kept_until_its_repetition_has_ended_and_never_counts_beside_it(first, tmp_path, monkeypatch):
-    seen, finish, summarise = [], OpenRun.finish, executing.summarise
+    seen, finish, summarise = [], OpenRun.finish, analysis.summarise
 
     def finish_and_look(*arguments):
         finish(*arguments)
@@ -105,7 +104,7 @@ def test_a_run_is_kept_until_its_repetition_has_ended_and_never_counts_beside_it
         seen.append(complete_runs(tmp_path))
         return summarise(*arguments, **options)
 
-    monkeypatch.setattr(executing, "summarise", look_and_summarise)
+    monkeypatch.setattr(analysis, "summarise", look_and_summarise)
     monkeypatch.setattr(OpenRun, "finish", finish_and_look)
     second = execute(first.plan, tmp_path, group="g1", watch=unwatched, replaces=first.path)
     assert seen == [[first.path], [second.path]]
