@@ -5,7 +5,8 @@ removes the draft and leaves the old file. All functions raise OSError.
 
 `write_atomically` and `draft_of` are for paths that splitbrain chooses. They replace whatever has that name, because a
 link that came with a copied run must not direct a write elsewhere. `write_output` and `draft_of_output` are for paths
-that the user names, and write where `open` would: through links, into pipes and devices.
+that the user names, and write where `open` would: through links, into pipes and devices. Pass such a path to
+`guard_output` first (`experiments/views/exporters/guard.py`).
 """
 
 import errno
@@ -87,6 +88,15 @@ def draft_of_output(path: Path) -> Iterator[Path]:
         yield draft
         if not (is_beside and _has_replaced(draft, target)):
             _overwrite(draft, target)
+
+
+def is_stream(path: Path) -> bool:
+    """Whether an output to a path is streamed, as to a pipe, a device or /dev/stdout, and so replaces no file."""
+    try:
+        is_file = stat.S_ISREG(path.stat().st_mode)  # raises for a symlink cycle, so the loop in `_descriptor` ends
+    except FileNotFoundError:
+        return False
+    return not is_file or _descriptor(path) is not None
 
 
 def sync_folder(folder: Path) -> None:
@@ -171,16 +181,21 @@ def _copy(draft: Path, file: BinaryIO) -> None:
 
 def _stream(path: Path) -> BinaryIO | None:
     """Open a pipe, a device, or a descriptor such as /dev/stdout. None for a regular file, and if there is none."""
-    try:
-        is_file = stat.S_ISREG(path.stat().st_mode)  # raises for a symlink cycle, so the loop below ends
-    except FileNotFoundError:
+    if not is_stream(path):
         return None
+    if (descriptor := _descriptor(path)) is None:
+        return path.open("wb")
+    return open(os.dup(descriptor), "wb")  # a copy shares the offset, so that `>>` and later output lose nothing
+
+
+def _descriptor(path: Path) -> int | None:
+    """The descriptor of this process to which an existing path leads, as /dev/stdout does; None if there is none."""
     link, descriptors = path, os.path.realpath("/dev/fd")
     while os.path.realpath(link.parent) != descriptors or not link.name.isdigit():
         if not link.is_symlink():
-            return None if is_file else path.open("wb")
+            return None
         link = link.parent / link.readlink()
-    return open(os.dup(int(link.name)), "wb")  # a copy shares the offset, so that `>>` and later output lose nothing
+    return int(link.name)
 
 
 def _sync(path: Path) -> None:

@@ -43,9 +43,9 @@ from splitbrain.experiments.run.checking import (
     seconds,
 )
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters.files import write_lines
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.output import NOT_OK, OK, Answer, answering, run_label, store_option
 from splitbrain.experiments.views.terminal.run_view import print_broken, print_untested, verdicts_table, word
 
@@ -88,7 +88,7 @@ def check(target: str, store: Path, svg: Path | None, *, trust: bool, **flags: A
     splitbrain export @last --to edn --out history.edn
     splitbrain check history.edn --model cas-register
     """
-    warn_of_ending(svg, "svg")
+    guard_output(svg, "svg", inputs=[target])
     if flags["model"] is None and is_run_folder(Path(target, RUN_LINK)):  # the results of `maelstrom test`
         target = str(Path(target, RUN_LINK))
     file = history_file(Path(target))

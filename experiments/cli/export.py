@@ -26,9 +26,9 @@ from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError, write
 from splitbrain.experiments.results.store.views import VIEWS
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters.files import write_lines, writing
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, incomplete, is_json_output, store_option
 
@@ -84,7 +84,7 @@ def export(
     splitbrain export --since 7d --to csv --table designs --out designs.csv
     """
     if to in FORMS or to in WRITERS:
-        warn_of_ending(out, to)
+        guard_output(out, to)
     filters = filter_in(wanted)
     options = DesignOptions(wanted.get("baseline"), wanted.get("metrics", ()), wanted.get("sort", ()))
     if options != DesignOptions() and table != DESIGNS:

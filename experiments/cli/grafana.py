@@ -18,7 +18,12 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters.grafana.dashboard import dashboard_uid
-from splitbrain.experiments.views.exporters.grafana.provisioning import write_dashboard, write_provider, write_source
+from splitbrain.experiments.views.exporters.grafana.provisioning import (
+    guard_folder,
+    write_dashboard,
+    write_provider,
+    write_source,
+)
 from splitbrain.experiments.views.exporters.grafana.selection import selected_source
 from splitbrain.experiments.views.exporters.grafana.server import Grafana, GrafanaError
 from splitbrain.experiments.views.exporters.grafana.sources import SourceOptions, choose_source
@@ -195,7 +200,8 @@ class _Folder:
     def __init__(self, out: Path, options: SourceOptions) -> None:
         self._out, self._options = out, options
 
-    def prepare(self, _experiments: Sequence[str]) -> dict[str, Any]:
+    def prepare(self, experiments: Sequence[str]) -> dict[str, Any]:
+        guard_folder(self._out, map(dashboard_uid, experiments))
         if not self._options.name:
             write_source(self._out, self._options.unchecked(), replaces=bool(self._options.prometheus_url))
         return {"provisioning": str(write_provider(self._out).absolute())}

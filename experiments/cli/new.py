@@ -17,6 +17,7 @@ from splitbrain.experiments.define.spec.document import scalar
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.output import STORE, Answer, answering, store_option
 
 TEMPLATE = """\
@@ -204,6 +205,7 @@ def _filled(path: Path, *, services: bool, server: bool, actor: bool = False) ->
 def _write(texts: dict[Path, str], *, force: bool) -> None:
     """Write all files or none; scripts become executable. Raises BadRequest."""
     for file in texts:
+        guard_output(file, None)
         if file.exists() and not force:
             raise BadRequest(f"{file} is there already; choose another name, or replace it with --force")
     with ExitStack() as drafts:  # no file is renamed until all are written

@@ -19,11 +19,11 @@ from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters import openmetrics
 from splitbrain.experiments.views.exporters.entries import recorded
 from splitbrain.experiments.views.exporters.files import write_lines
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.exporters.request_classes import with_classes
 from splitbrain.experiments.views.exporters.result_metrics import result_metrics
 from splitbrain.experiments.views.terminal.durations import option_ns
@@ -46,7 +46,7 @@ def prometheus(run: str, out: Path | None, step: str | None, store: Path) -> Ans
     splitbrain prometheus @last --out run.om
     promtool tsdb create-blocks-from openmetrics run.om /path/to/prometheus/data
     """
-    warn_of_ending(out, "openmetrics")
+    guard_output(out, "openmetrics")
     stored = with_harms_as_shown(find_runs(store, run))
     step_ns = _step_ns(step)
     file_or_terminal(out)

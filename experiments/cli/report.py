@@ -27,9 +27,9 @@ from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
 from splitbrain.experiments.results.store.lost import lacks_others, lost_runs
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.exporters.guard import REPORT, guard_output
 from splitbrain.experiments.views.report import bundle
 from splitbrain.experiments.views.report.commands import run_commands
 from splitbrain.experiments.views.report.comparison_page import PageOptions, sides_of_group
@@ -37,7 +37,6 @@ from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
 
-REPORT = "report.html"
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
 SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about two seconds
 
@@ -81,7 +80,7 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report @last-group~1 @last-group
     splitbrain report --since 7d --sort -availability
     """
-    warn_of_ending(out, "html")
+    guard_output(out, "html", inputs=names)
     filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())
     sort = chosen.get("sort", ())
     is_chosen = filters != NO_FILTER or baseline is not None
@@ -91,6 +90,7 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
         if is_chosen or metrics or sort:
             raise BadRequest("filters, --sort, --baseline and --metric are for stored runs; name a run or a group")
         path = out or Path(names[0]).with_suffix(".html")
+        guard_output(path, "html")
         return _written(_file_page(names[0], store), path, is_named=out is not None, show=show)
     if is_chosen or len(names) > 1:
         subject = _comparison(store, names, filters, baseline=baseline, metrics=metrics)

@@ -37,22 +37,25 @@ def store(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The current folder, with a file that commands are to replace."""
+    """The current folder, with an empty file that commands are to replace."""
     write(tmp_path, STALE_READ, "stale.csv")
     (tmp_path / "here").mkdir()
     monkeypatch.chdir(tmp_path / "here")
-    return write(tmp_path / "here", "old", "out.txt").parent
+    return write(tmp_path / "here", "", "out.txt").parent
 
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_full_disk_is_one_error_and_leaves_the_old_file(command: str, store: Path, folder: Path) -> None:
     name = "out.yaml" if command.startswith("new") else "out.txt"
     (folder / "out.txt").rename(name)
+    splitbrain(*command.split(), store=store)
+    old = {path.name: path.read_bytes() for path in folder.iterdir()}
     with files_of_at_most(100):
         said = splitbrain(*command.split(), "--json", store=store)
     assert refused(said).endswith(f"{name} can't be written: File too large\n")
+    assert old[name]
     assert said.document["error"] == said.err.strip()
-    assert {path.name: path.read_text() for path in folder.iterdir()} == {name: "old"}
+    assert {path.name: path.read_bytes() for path in folder.iterdir()} == old
 
 
 @pytest.mark.parametrize("command", ["run", "sweep"])
@@ -96,14 +99,15 @@ def test_ctrl_c_ends_a_long_query_and_leaves_the_old_file(
         raise KeyboardInterrupt
 
     monkeypatch.setattr(query, "wait", ctrl_c)
+    write(folder, "old,table\n", "out.txt")
     endless = "SELECT sum(hash(range)) FROM range(1_000_000_000_000)"
     assert splitbrain("export", "--to", "csv", "--sql", endless, "--out", "out.txt", store=store).code == 130
-    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.txt": "old"}
+    assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.txt": "old,table\n"}
 
 
 def test_a_link_that_came_with_a_run_directs_no_page_elsewhere(store: Path, folder: Path) -> None:
     run = shutil.copytree(next(store.glob("2*")), folder / "run")
-    (run / "report.html").symlink_to(folder / "out.txt")
+    (run / "report.html").symlink_to(write(folder, "old", "out.txt"))
     assert splitbrain("report", run).code == 0
     assert ((folder / "out.txt").read_text(), (run / "report.html").is_symlink()) == ("old", False)
 

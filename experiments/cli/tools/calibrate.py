@@ -9,8 +9,8 @@ from rich.console import Console
 
 from splitbrain.cluster.models.capacity import write_capacity
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.output import Answer, answering, console, plain_table
 
 
@@ -28,7 +28,7 @@ def calibrate(file: Path) -> Answer:
     """
     if file.is_dir() or not file.absolute().parent.is_dir():
         raise BadRequest(f"{file} can't be written: name a file in an existing folder")
-    warn_of_ending(file, "yaml")
+    guard_output(file, "capacity")
     from splitbrain.benchmarks.calibration import measure, times_by_name
 
     stderr = console(sys.stderr)

@@ -62,7 +62,7 @@ def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, repor
     """
     selected = _selected(only)
     if report is not None:
-        _make_folder(report)  # fail now, not after minutes of runs
+        _prepare_course(selected, report)  # fail now, not after minutes of runs
     interrupt_on_signals()
     runs_by_claim, interrupted = dict[Claim, dict[str, list[Runs]]](), False
     lost = defaultdict[Claim, list[Lost]](list)
@@ -91,8 +91,11 @@ def _answer(rows: Sequence[JudgedRow], *, total: int, interrupted: bool) -> Answ
     return Answer(document, lambda out: print_rows(out, rows, total=total), code)
 
 
-def _make_folder(folder: Path) -> None:
-    """Make a folder. Raises BadRequest if that can't be done."""
+def _prepare_course(selected: Sequence[Claim], folder: Path) -> None:
+    """Make the folder of a course. Raises BadRequest if that can't be done, or if a page may not be written."""
+    from splitbrain.experiments.tools.learn.claims.course import guard_course  # lazy: only --report needs it
+
+    guard_course((claim.id for claim in selected), folder)
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:

@@ -15,11 +15,11 @@ from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store import StoredRun, tabled
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters import chrome_trace, otlp
 from splitbrain.experiments.views.exporters.entries import count_events, count_operations, outline
 from splitbrain.experiments.views.exporters.files import write_lines
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.exporters.paths import Span
 from splitbrain.experiments.views.exporters.spans import TraceItem, check_recorded, trace_items
 from splitbrain.experiments.views.terminal.durations import option_ns
@@ -64,7 +64,7 @@ def trace(
     splitbrain trace @last --why p99
     """
     if percentile is None:
-        warn_of_ending(out, form)
+        guard_output(out, form)
         file_or_terminal(out)
     elif out is not None:
         raise BadRequest(f"--out {out}: --why writes no file; leave one of them out, or use --json")
@@ -90,6 +90,7 @@ def _written(export: Export, out: Path | None, omissions: Omissions) -> Answer:
     lines = export.lines()
     if out is None and sys.stdout.isatty():  # nobody reads megabytes of JSON there
         out = Path(f"trace-{export.stored.origin.run}{SUFFIXES[export.form]}")
+        guard_output(out, export.form)
     if out is None:
 
         def stream(_: Console) -> None:

@@ -4,7 +4,6 @@ Texts and axes take the colour of the page around them, so that a picture is rea
 Shaded bands are faults.
 """
 
-import warnings
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -16,9 +15,9 @@ from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.answers import answered_in
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
-from splitbrain.experiments.text.file_endings import ending_warning
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.views.axes import Axis, linear_ticks, round_step, round_width_ns
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.report.lanes import lanes
 from splitbrain.experiments.views.report.markup import Markup, h
 
@@ -40,9 +39,12 @@ class Plot(NamedTuple):
         return f'<div style="max-width: {WIDTH}px">{self.svg}</div>'
 
     def save(self, path: str | Path) -> None:
-        """Write it as an SVG file. A name with another format's ending, such as `.png`, gets a warning."""
-        if warning := ending_warning(Path(path), "svg"):
-            warnings.warn(warning, stacklevel=2)
+        """Write it as an SVG file.
+
+        Raises: BadRequest for another format's ending, such as `.png`, for an existing file that is not SVG, and for a
+            place inside a stored run.
+        """
+        guard_output(Path(path), "svg")
         write_output(Path(path), [self.svg.encode()])
 
 

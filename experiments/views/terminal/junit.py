@@ -22,10 +22,9 @@ def junit_option(command: Command) -> Callable[..., Answer]:
     def body(*, junit: Path | None, **options: Any) -> Answer:
         if junit is None:
             return command(**options)
-        from splitbrain.experiments.text.file_endings import warn_of_ending  # lazy: only with --junit
+        from splitbrain.experiments.views.exporters.guard import guard_output  # lazy: only with --junit
 
-        if not options.get("quiet"):
-            warn_of_ending(junit, "junit")
+        guard_output(junit, "junit", inputs=[options["file"]])
         try:
             junit.parent.mkdir(parents=True, exist_ok=True)  # now, and not after an hour's hunt
         except OSError as error:

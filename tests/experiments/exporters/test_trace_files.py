@@ -244,7 +244,7 @@ def test_operations_and_calls_that_never_ended_are_counted(tmp_path: Path) -> No
     calls = sum(isinstance(one.event, CallBegan) - isinstance(one.event, CallEnded) for one in run.events)
     assert min(unfinished, calls) > 0
     trace, samples = (
-        splitbrain(name, folder.path, "--out", tmp_path / "f", "--json") for name in ("trace", "prometheus")
+        splitbrain(name, folder.path, "--out", tmp_path / name, "--json") for name in ("trace", "prometheus")
     )
     assert trace.document["omitted"]["unfinished_calls"] == calls
     for said in (trace, samples):

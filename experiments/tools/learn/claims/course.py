@@ -1,6 +1,6 @@
 """Writes the claims as a course of static HTML pages: a chapter for each claim, with what its runs measured."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +21,7 @@ from splitbrain.experiments.tools.learn.claims import opening
 from splitbrain.experiments.tools.learn.claims.chapter import Chapter, chapter_of
 from splitbrain.experiments.tools.learn.claims.judged import JudgedRow
 from splitbrain.experiments.tools.learn.claims.runs import Runs
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.overview.claim_words import (
     KINDS,
     claim_word,
@@ -37,6 +38,12 @@ from splitbrain.experiments.views.report.words import table, word
 
 INDEX = "index.html"
 METRICS_SHOWN = 8
+
+
+def guard_course(claims: Iterable[str], folder: Path) -> None:
+    """Raise BadRequest unless the pages of the claims with these ids may be written."""
+    for name in (*map(page_of, claims), INDEX):
+        guard_output(folder / name, "html")
 
 
 def write_course(rows: Sequence[JudgedRow], runs: Mapping[str, Sequence[StoredRun]], folder: Path) -> Path:

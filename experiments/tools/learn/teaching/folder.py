@@ -28,6 +28,7 @@ from splitbrain.experiments.tools.search.counterexample.finding import (
 from splitbrain.experiments.tools.search.counterexample.resolve import resolve_document
 from splitbrain.experiments.tools.search.counterexample.shrink.paths import Document, replaced, without
 from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.exporters.guard import guard_output
 
 FACTS, README = "mystery.json", "README.md"
 LEFT_OUT = ("description", "name")  # keys of the experiment that could reveal the answer
@@ -60,9 +61,10 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
 
 
 def refuse_taken(folder: Path) -> None:
-    """Raises BadRequest if the folder's path exists already."""
+    """Raises BadRequest if the folder's path exists already, or if its answer may not be written beside it."""
     if folder.exists():
         raise BadRequest(f"{folder} exists already; choose another folder, or delete it")
+    guard_output(answer.answer_path(folder), "answer")
 
 
 def _one_run(document: Document) -> tuple[Document, Trial]:

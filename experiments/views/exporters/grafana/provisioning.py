@@ -1,17 +1,27 @@
 """Writes dashboards as files, with the provisioning files that make a Grafana load them as it starts."""
 
 import json
+from collections.abc import Iterable
 from pathlib import Path
 
 import yaml
 
 from splitbrain.experiments.views.exporters.files import write_lines, writing
 from splitbrain.experiments.views.exporters.grafana.dashboard import Fields, folder
+from splitbrain.experiments.views.exporters.guard import guard_output
+
+
+def guard_folder(out: Path, uids: Iterable[str]) -> None:
+    """Raise BadRequest unless the provisioning files and the dashboards with these uids may be written below `out`."""
+    for kind in ("dashboards", "datasources"):
+        guard_output(_provisioning_file(out, kind), "provisioning")
+    for uid in uids:
+        guard_output(_dashboard_file(out, uid), "dashboard")
 
 
 def write_dashboard(out: Path, dashboard: Fields) -> Path:
     """Write a dashboard's JSON below `out`, and return its file. Raises BadRequest."""
-    return _write(out / "dashboards" / f"{dashboard['uid']}.json", json.dumps(dashboard, indent=2) + "\n")
+    return _write(_dashboard_file(out, dashboard["uid"]), json.dumps(dashboard, indent=2) + "\n")
 
 
 def write_provider(out: Path) -> Path:
@@ -28,6 +38,10 @@ def write_source(out: Path, source: Fields, *, replaces: bool) -> None:
     file = _provisioning_file(out, "datasources")
     if replaces or not file.exists():
         _write(file, yaml.safe_dump({"apiVersion": 1, "datasources": [source | {"url": _literal(source["url"])}]}))
+
+
+def _dashboard_file(out: Path, uid: str) -> Path:
+    return out / "dashboards" / f"{uid}.json"
 
 
 def _provisioning_file(out: Path, kind: str) -> Path:
