@@ -26,10 +26,10 @@ from splitbrain.experiments.results.store.filters import NO_FILTER
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.text.file_endings import warn_of_ending
 from splitbrain.experiments.views.designs.document import document_of
 from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.exporters.files import writing
+from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.comparison_junit import junit
 from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 from splitbrain.experiments.views.terminal.comparison_view import print_comparison
@@ -99,7 +99,7 @@ def compare(
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
     splitbrain compare --group-by variant
     """
-    warn_of_ending(junit_file, "junit")
+    guard_output(junit_file, "junit")
     filters = filter_in(shown)
     is_bare = not names and filters == NO_FILTER
     if fail_on and not names and not is_bare:
