@@ -274,14 +274,8 @@ def load_runs(
     if given and filters == NO_FILTER:
         parts = [_load_named(text, Path(store)) for text in dict.fromkeys(given)]
         return parts[0] if len(given) == 1 else _selection(parts)
-    doubts: list[str] = []
-    filters = filters._replace(warn=doubts.append)
-    try:
-        with UserImports():
-            found = [select_runs(Path(store), filters, text) for text in given] or [select_runs(Path(store), filters)]
-    finally:  # they may be why no run matches
-        for doubt in dict.fromkeys(doubts):
-            warnings.warn(f"where: {doubt}", stacklevel=2)
+    with UserImports():
+        found = [select_runs(Path(store), filters, text) for text in given] or [select_runs(Path(store), filters)]
     runs = [Run(stored) for of_name in found for stored in of_name]
     return _selection([Runs(runs, "", all(run.ok for run in runs), ())])
 

@@ -1,14 +1,12 @@
 """The options by which `list`, `compare`, `report` and `export` select and sort runs, and choose what to compare."""
 
 from collections.abc import Callable, Mapping
-from functools import cache
 from typing import Any, TypeVar
 
 import click
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.results.store.filters import STATES, RunFilter
-from splitbrain.experiments.views.terminal.output import warn
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 
@@ -65,8 +63,4 @@ def filter_options(command: _Command) -> _Command:
 
 def filter_in(options: Mapping[str, Any]) -> RunFilter:
     """The filters among a command's options."""
-    filters = RunFilter(**{name: options[name] for name in RunFilter._fields if name in options})
-    if filters.where is None:
-        return filters
-    # A command evaluates the condition for each name that it is given, but should warn only once.
-    return filters._replace(warn=cache(lambda warning: warn(f"--where {warning}")))
+    return RunFilter(**{name: options[name] for name in RunFilter._fields if name in options})

@@ -10,6 +10,7 @@ from rich.console import Console
 from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.marks import tag as mark
+from splitbrain.experiments.results.store.naming import check_new_tags
 from splitbrain.experiments.views.terminal.output import Answer, answering, plain_table, store_option
 
 
@@ -24,6 +25,8 @@ def tag(run: str | None, tags: Sequence[str], *, removed: Sequence[str], store: 
 
     To move a baseline, tag the new runs: in a comparison, a tag means its newest runs of each variant and point.
 
+    A tag can't have the name of an experiment.
+
     Without TAG the run's tags are shown. Without RUN all tags of the store are shown.
 
     \b
@@ -33,6 +36,7 @@ def tag(run: str | None, tags: Sequence[str], *, removed: Sequence[str], store: 
     """
     if run is None:
         return _all(store)
+    check_new_tags(store, tags)
     marked = {
         stored.origin.run: mark(stored.path, add=tuple(tags), remove=tuple(removed)).tags
         for stored in find_group(store, run)

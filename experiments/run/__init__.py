@@ -7,6 +7,7 @@ trial    a run in memory, for hunts and `tip`      stepped_run   the run behind 
 
 `equal_runs.py` copies the runs that the store already has, and `resuming.py` finds an interrupted group.
 `stored_group.py` makes the plans with which a stored group runs again.
+`named_runs.py` decides whether a name means stored runs or a file.
 `rerun_notes.py` says when a rerun differs from its stored run.
 `in_memory.py` builds every run that has no folder, and decides what an error, an interrupt or a livelock does to it.
 """

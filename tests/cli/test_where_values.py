@@ -1,5 +1,6 @@
-"""`--where` reads a value as `--set` does. What releases accepted keeps its result and exit code, with a warning."""
+"""`--where` reads a value as `--set` does, and refuses one that no run can have."""
 
+import re
 from itertools import product
 from pathlib import Path
 
@@ -46,10 +47,8 @@ def store(tmp_path_factory):
 
 
 def selected(store, condition):
-    """The seeds that match, and the warnings."""
-    warnings = []
-    matches = filtered(store, entries(store), RunFilter(where=condition, warn=warnings.append))
-    return {entry.seed for entry in matches}, warnings
+    """The seeds that match."""
+    return {entry.seed for entry in filtered(store, entries(store), RunFilter(where=condition))}
 
 
 def messages_of_set(path, value):
@@ -62,7 +61,7 @@ def messages_of_set(path, value):
 
 @st.composite
 def terms(draw):
-    """A term that releases accepted, the seeds that they selected by comparing texts, and the messages to expect."""
+    """A term, the seeds that it selects by comparing texts, and the messages that `--set` has for its value."""
     if draw(st.integers(0, 4)) == 0:
         limit = draw(st.sampled_from((0.5, 1, 99)))
         return f"availability < {limit}", set(range(4)) if limit > 1 else set(), ["write 99%"] if limit > 1 else []
@@ -74,31 +73,36 @@ def terms(draw):
 
 @settings(max_examples=20, deadline=None)
 @given(terms(), terms(), st.sampled_from(("", " IS TRUE")))
-def test_a_condition_keeps_its_result_and_warns_where_set_refuses(store, first, second, sql_after_value):
-    seeds, warnings = selected(store, f"{first[0]} OR NOT ({second[0]}){sql_after_value}")
-    assert seeds == first[1] | (set(range(4)) - second[1])
-    messages = first[2] + second[2]
-    assert len(warnings) == len(messages)
-    assert all(any(message in warning for warning in warnings) for message in messages)
+def test_a_condition_is_refused_exactly_if_set_refuses_a_value(store, first, second, sql_after_value):
+    condition, messages = f"{first[0]} OR NOT ({second[0]}){sql_after_value}", first[2] + second[2]
+    if messages:
+        with pytest.raises(BadRequest, match="|".join(map(re.escape, messages))):
+            selected(store, condition)
+    else:
+        assert selected(store, condition) == first[1] | (set(range(4)) - second[1])
 
 
 @pytest.mark.parametrize(
-    ("condition", "count", "says"),
+    ("condition", "says"),
     [
-        ("cluster.fsync=1ms,5ms", 0, "join comparisons by OR"),
-        ("cluster.nodes=3,seed=1", 0, "'3,seed' is not a whole number"),
-        ("cluster.latency != lna", 4, "did you mean lan?"),
-        ("system.raft.heartbeat = null", 0, "runs have null as default; write that"),
-        ("system.raft.clock_drift < 5", 4, "write 5%"),
-        ("workload.writers.read_at != laeder", 4, "'laeder' is not"),
-        ("final = no", 0, "write false"),
-        ("runs.availability < 99", 4, "write 99%"),
-        ("availability BETWEEN 0.9 AND 100", 4, "write 100%"),
+        ("cluster.fsync=1ms,5ms", "join comparisons by OR"),
+        ("cluster.nodes=3,seed=1", "'3,seed' is not a whole number"),
+        ("cluster.latency != lna", "did you mean lan?"),
+        ("system.raft.heartbeat = null", "runs have null as default; write that"),
+        ("system.raft.clock_drift < 5", "write 5%"),
+        ("workload.writers.read_at != laeder", "'laeder' is not"),
+        ("final = no", "write false"),
+        ("runs.availability < 99", "write 99%"),
+        ("availability BETWEEN 0.9 AND 100", "write 100%"),
+        ("availability < 99", "write 99%"),
+        ("failed <= 5%", "failed is a count"),
+        ("state != 'compelte'", "did you mean complete?"),
+        ("fabric NOT IN ('sim', 'rey')", "did you mean ray?"),
     ],
 )
-def test_a_doubtful_value_gets_one_warning(store, condition, count, says):
-    seeds, (warning,) = selected(store, condition)
-    assert (len(seeds), says in warning) == (count, True)
+def test_an_impossible_value_is_refused(store, condition, says):
+    with pytest.raises(BadRequest, match=re.escape(says)):
+        selected(store, condition)
 
 
 @pytest.mark.parametrize(
@@ -111,22 +115,21 @@ def test_a_doubtful_value_gets_one_warning(store, condition, count, says):
         ("system.raft.clock_drift < 0.05", 4),
         ("check != linearizable,converges", 4),
         ("system = program", 0),
+        ("fabric = 'ray' OR state = 'cut off'", 0),
         ("availability * 100 > 99", 4),
         ("CASE WHEN cluster.fsync = 5ms THEN seed = 2 END", 1),
     ],
 )
-def test_a_sound_value_gets_none(store, condition, count):
-    seeds, warnings = selected(store, condition)
-    assert (len(seeds), warnings) == (count, [])
+def test_a_possible_value_selects(store, condition, count):
+    assert len(selected(store, condition)) == count
 
 
-def test_a_command_warns_once_and_exits_with_0(store, tmp_path):
-    where = ("--where", "system.raft.pre_vote != yes")
-    said = splitbrain("export", "00000000", "00000001", *where, "--to", "csv", "--out", tmp_path / "a", store=store)
-    assert said.err.count("--where system.raft.pre_vote: 'yes' is not true or false; write true (warning)\n") == 1
-    assert splitbrain("list", *where, store=store).code == 0
+@pytest.mark.parametrize("command", ["list", "compare", "report"])
+def test_a_command_exits_with_2(store, command):
+    said = splitbrain(command, "--where", "system.raft.pre_vote != yes", store=store)
+    assert (said.code, "'yes' is not true or false; write true" in said.err) == (2, True)
 
 
-def test_python_warns_also_if_no_run_matches(store):
-    with pytest.warns(UserWarning, match="write true"), pytest.raises(BadRequest, match="none of the 4 runs"):
-        load_runs(where="system.raft.pre_vote = yes", store=store)
+def test_python_raises(store):
+    with pytest.raises(BadRequest, match="write true"):
+        load_runs(where="system.raft.pre_vote != yes", store=store)

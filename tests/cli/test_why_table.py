@@ -172,16 +172,16 @@ def test_a_group_of_scenarios_is_answered_for_its_worst_cell(tmp_path):
     assert why(tmp_path).out.startswith("quorum, grave: the whole run")
 
 
-def test_a_name_of_both_a_file_and_runs_means_the_file_and_says_so(tmp_path, monkeypatch):
+def test_a_name_of_both_a_file_and_runs_means_the_runs_as_for_show(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "quorum.yaml").write_text(RAFT + SLOW_THEN_KILLED)
-    group = said(tmp_path, "run", "quorum", "--seed", 7, "--json").document["group"]
-    of_file = why(tmp_path, "quorum")
-    assert "(seed 1)" in of_file.out
-    assert f"quorum means the file quorum.yaml; for its last stored runs, write {group}" in " ".join(
-        of_file.err.split()
-    )
-    assert "(seed 7)" in why(tmp_path, group).out
+    said(tmp_path, "run", "quorum", "--seed", 7)
+    assert "(seed 7)" in why(tmp_path, "quorum").out
+    assert "(seed 1)" in why(tmp_path, "quorum.yaml").out
+    changed = splitbrain("why", "quorum", "--set", "cluster.nodes=5", store=tmp_path / "runs")
+    assert (changed.code, "for the file, write quorum.yaml" in changed.err) == (2, True)
+    replays = [splitbrain("replay", name, "--json", store=tmp_path / "runs").document for name in ("quorum", "@last")]
+    assert replays[0] == replays[1]
 
 
 def test_a_tag_of_several_groups_means_the_last(tmp_path):

@@ -59,14 +59,14 @@ def test_the_words_of_a_note_are_still_found(client_of, swept, text):
         ("availability < 99", "write 99%"),
     ],
 )
-def test_the_filter_has_the_warnings_of_where(client_of, swept_once, text, says):
+def test_the_filter_refuses_impossible_values_as_where_does(client_of, swept_once, text, says):
     client = client_of(swept_once)
     assert says in shown(client, text)
-    assert len(listed(client, text)) >= 4
+    assert "Correct the filter" in shown(client, text)
 
 
 @pytest.mark.parametrize("text", ["system=Raft", "nodes>0", "fsync=7ms", "p99<5ms", "linearizable=failed", "raft"])
-def test_a_sound_filter_has_no_warning(client_of, swept_once, text):
+def test_a_sound_filter_has_no_error(client_of, swept_once, text):
     assert 'role="alert"' not in shown(client_of(swept_once), text)
 
 

@@ -49,6 +49,7 @@ from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.program_hashes import kept_hashes
 from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.named_runs import single_target
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.rerun_notes import Original, rerun_note, run_name
 from splitbrain.experiments.run.shared_state import note_on
@@ -86,9 +87,10 @@ def replay_command(
 ) -> Answer:
     """Replay a run up to a given time, and inspect its nodes.
 
-    TARGET is the name of a run, a plan.json or an experiment file (its first run). Without options it runs to its end,
-    and prints whether it was the same run. A counterexample still fails (exit code 1), passes now (0), or can't be
-    followed any more (3). If an order does not fail, orders near it are tried, and one that fails is saved (1).
+    TARGET is the name of a run, a plan.json, or an experiment's name or file. An experiment means its first run: of
+    the group that `show` prints, or else of the file. Without options it runs to its end, and prints whether it was the
+    same run. A counterexample still fails (exit code 1), passes now (0), or can't be followed any more (3).
+    If an order does not fail, orders near it are tried, and one that fails is saved (1).
 
     A run on Ray with `record: inputs` is replayed from its nodes' inputs, without links, processes or disks.
     Everything that they sent, reported and wrote is compared, and the first difference is shown. Of any other run on
@@ -105,6 +107,7 @@ def replay_command(
         raise BadRequest("--around shows what all nodes did around one moment; leave out --node, --until and --watch")
     if watch is not None and node is not None:
         raise BadRequest("--watch names its node itself; leave out --node")
+    target = single_target(target, store)
     use_kept_code(target, store)
     flight = recorded_flight(target, store)
     plan, original = (flight.plan, Original(flight.revision)) if flight else _first_run(target, store)

@@ -14,12 +14,13 @@ from splitbrain.experiments.cli.kept_code import current_code_option
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.rerun_warnings import with_notes
 from splitbrain.experiments.cli.tools.why_advice import Subject, advised, print_harms
-from splitbrain.experiments.cli.tools.why_plans import is_about_cell, plans_to_repeat, stored_runs
+from splitbrain.experiments.cli.tools.why_plans import is_about_cell, plans_to_repeat
 from splitbrain.experiments.cli.tools.why_subject import of_cell, of_run
 from splitbrain.experiments.cli.tools.why_view import document_of, print_tables
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.selection import Selection, only_name
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.run.named_runs import refuse_sets, stored_runs
 from splitbrain.experiments.run.request import Changes
 from splitbrain.experiments.run.rerun_notes import notes_on_reruns
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
@@ -52,9 +53,10 @@ def why(
 ) -> Answer:
     """Measure which step hurt: repeat a run without each. Then try changes that may reduce the harm.
 
-    NAME is any that `show` takes, by default the last group; or a plan.json, or an experiment file. Each design gets
-    a table, over at most five seeds; changes are tried for the first. In a table of scenarios it answers for one
-    cell, by default the worst of a stored one. Its runs are simulated, and not stored.
+    NAME is any that `show` takes, by default the last group; or a plan.json, or an experiment file, with its
+    ending if runs have its name. Each design gets a table, over at most five seeds; changes are tried for the first.
+    In a table of scenarios it answers for one cell, by default the worst of a stored one. Its runs are simulated, and
+    not stored.
 
     \b
     splitbrain run raft-under-partition
@@ -63,12 +65,14 @@ def why(
     variant, scenario = only_name("--variant", variant), only_name("--scenario", scenario)
     changes = Changes(fabric=SIMULATOR, sets=sets, variant=variant, scenario=scenario)
     target = last_group(store) if target is None else target
-    runs = stored_runs(target, store) if scenario is None else []
+    runs = stored_runs(target, store)
+    if runs and sets:
+        raise refuse_sets(target)
     stderr = console(sys.stderr)
     with tempfile.TemporaryDirectory(prefix="splitbrain-why-") as folder:
         reruns = Reruns(Path(folder), jobs, lambda line: stderr.print(f"running {line}", soft_wrap=True))
         if scenario is not None or is_about_cell(runs, changes):
-            subject = of_cell(target, store, changes, reruns)
+            subject = of_cell(target, runs, store, changes, reruns)
             designs = {subject.title: [subject.plan]} if subject.plan else {}
             tables = _tables(designs, reruns) if subject.plan and subject.plan.chaos else {}
             document = {}

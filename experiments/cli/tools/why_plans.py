@@ -1,6 +1,5 @@
 """Finds the plans that `splitbrain why` repeats: those of a file, of a stored run, or of a stored group."""
 
-import os
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -17,9 +16,7 @@ from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.short_names import by_short_name
 from splitbrain.experiments.define.selection import only_name
-from splitbrain.experiments.define.spec.catalogue import experiment_file
-from splitbrain.experiments.results.opening import find_runs
-from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
 from splitbrain.experiments.run.rerun_notes import Original, Originals, RunName
 from splitbrain.experiments.run.trial import why_not_repeated
@@ -27,20 +24,6 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.terminal.output import warn
 
 CHOOSE_CELL = "choose a cell with --scenario, or run it and give `why` the group"
-
-
-def stored_runs(target: str, store: Path) -> list[StoredRun]:
-    """Empty for a file, which comes first, and for an unknown name, for which `plans_of` has the better error."""
-    if os.path.isfile(target):
-        return []
-    try:
-        runs = find_runs(store, target)
-    except StoreError:
-        return []
-    if os.path.isfile(file := experiment_file(Path(target))):
-        warn(f"{target} means the file {file.name}; for its last stored runs, write {runs[-1].origin.group}")
-        return []
-    return runs
 
 
 def is_about_cell(runs: Sequence[StoredRun], changes: Changes) -> bool:

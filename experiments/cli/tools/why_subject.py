@@ -1,7 +1,7 @@
 """Finds the cell or the run that `splitbrain why` is asked about, with its harms and its experiment file."""
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -19,7 +19,7 @@ from splitbrain.experiments.define.selection import only_name
 from splitbrain.experiments.define.spec.catalogue import experiment_file
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.opening import find_runs
-from splitbrain.experiments.results.store import StoreError
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.folder import EXPERIMENT
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.survival.builder import table_of
@@ -45,16 +45,14 @@ def of_run(plan: Plan, target: str, store: Path, changes: Changes, reruns: Rerun
     return subject._replace(cell=measured.faulty) if measured else subject
 
 
-def of_cell(target: str, store: Path, changes: Changes, reruns: Reruns) -> Subject:
-    """A cell of a stored table, or else of a file's. Raises BadRequest, InvalidFile or StoreError."""
+def of_cell(target: str, runs: Sequence[StoredRun], store: Path, changes: Changes, reruns: Reruns) -> Subject:
+    """A cell of the target's `stored_runs`, or else of a file's. Raises BadRequest, InvalidFile or StoreError."""
     file = experiment_file(Path(target))
-    if os.path.isfile(target) or (file != Path(target) and (changes.sets or not _is_stored(target, store))):
+    if not runs and os.path.isfile(file):
         use_kept_code(file, store)  # it may be a stored run's copy
         return _of_file(file, changes, reruns)
-    if changes.sets:
-        raise BadRequest(f"--set changes an experiment file, and {target} is none; leave it out")
     variant, scenario = only_name("--variant", changes.variant), only_name("--scenario", changes.scenario)
-    runs = find_runs(store, target)
+    runs = runs or find_runs(store, target)  # which has the error for an unknown name
     if scenario is None:
         variant, scenario = gravest_cell_in(target, runs, variant)
     table, run = cell_and_run(target, runs, variant, scenario)
@@ -65,13 +63,6 @@ def of_cell(target: str, store: Path, changes: Changes, reruns: Reruns) -> Subje
     request = plans_of(str(run.path), store, Changes(fabric=SIMULATOR))
     subject = _subject(request.plans[0], _cell(table, place), run.path / EXPERIMENT, None)
     return subject._replace(originals=request.originals)
-
-
-def _is_stored(target: str, store: Path) -> bool:
-    try:
-        return bool(find_runs(store, target))
-    except StoreError:
-        return False
 
 
 def _of_file(file: Path, changes: Changes, reruns: Reruns) -> Subject:

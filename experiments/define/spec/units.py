@@ -1,11 +1,12 @@
-"""Warns of counts that are compared with shares: `failed <= 5%` means at most 0.05 operations, not 5% of them.
+"""Finds counts that are compared with shares: `failed <= 5%` means at most 0.05 operations, not 5% of them.
 
 The parser of expectations rejects mismatched times, rates and sizes, but treats counts and shares as dimensionless.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Literal, TypeAlias
 
+from splitbrain.chaos import conditions
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.measure import expect
@@ -20,11 +21,9 @@ RATIOS = ("write_amplification",)
 
 
 def unfitting_units(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
-    """A warning for each expectation, claim and sum that compares or adds a count and a share."""
-    for number, text in enumerate(file.expect):
-        claim = expect.parse(text).claim
-        if isinstance(claim, expect.Comparison):
-            yield from ((("expect", number), message) for message in _misfits(claim.left, claim.right))
+    """An error for each expectation, claim and sum that compares or adds a count and a share."""
+    yield from _of_lines(("expect",), file.expect)
+    yield from _of_lines(("hunt", "sometimes"), file.hunt.sometimes)
     for number, stated in enumerate(file.claim):
         for key, value in {"figure": stated.figure, "at_least": stated.at_least, "at_most": stated.at_most}.items():
             if stated.metric and value is not None:
@@ -37,6 +36,18 @@ def unfitting_units(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
             yield from ((("size", "sums", name, "measured"), text) for text in _of_sum(sum_.measured, sum_.says or ""))
 
 
+def counts_against_shares(line: expect.Expectation) -> Iterator[str]:
+    """Error messages for a line that compares or adds a count and a share."""
+    if isinstance(line.claim, expect.Comparison):
+        yield from _misfits(line.claim.left, line.claim.right)
+
+
+def _of_lines(path: Path, lines: Sequence[str]) -> Iterator[tuple[Path, str]]:
+    for number, text in enumerate(lines):
+        if not conditions.is_about_logs(text):
+            yield from (((*path, number), message) for message in counts_against_shares(expect.parse(text)))
+
+
 def _of_sum(measured: str, says: str) -> list[str]:
     try:
         return list(_misfits(expect.measure(measured), expect.quantity(says if says.endswith("%") else "1")))
@@ -45,7 +56,7 @@ def _of_sum(measured: str, says: str) -> list[str]:
 
 
 def _misfits(left: Expression, right: Expression) -> Iterator[str]:
-    """Warnings about two expressions that are compared or added, and about the sums inside them."""
+    """Errors in two expressions that are compared or added, and in the sums inside them."""
     for count, share in ((left, right), (right, left)):
         if (_kind(count), _kind(share)) == ("count", "share"):
             name = next(
@@ -54,9 +65,9 @@ def _misfits(left: Expression, right: Expression) -> Iterator[str]:
                 if _kind(reference) == "count"
             )
             if isinstance(share, Number):
-                percent = f"{share.value * 100:g}%"
+                percent = f"{share.value * 100:.12g}%"
                 remedy = f"write a number, or say of what: {percent} * operations"
-                yield f"{name} is a count, so {percent} is just the number {share.value:g}; {remedy}"
+                yield f"{name} is a count, so {percent} is just the number {share.value:.12g}; {remedy}"
             else:
                 yield f"{name} is a count, and is compared with or added to a share; divide it: {name} / operations"
     yield from _inside(left)

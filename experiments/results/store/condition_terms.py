@@ -27,13 +27,6 @@ class Term(NamedTuple):
     text: str
 
 
-class Matches(NamedTuple):
-    """What a condition selects."""
-
-    folders: set[str]
-    warnings: list[str]  # on values that are probably mistakes. They change no result.
-
-
 def terms_of(condition: str) -> list[Term]:
     """The terms, from left to right. A subquery is a part of one term."""
     return list(_terms(tokens_of(condition), nesting=0))

@@ -10,10 +10,10 @@ from functools import cached_property
 from pathlib import Path
 from typing import TypeAlias
 
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.store.condition_terms import (
     SHORT_METRICS,
-    Matches,
     Term,
     check_structure,
     terms_of,
@@ -21,11 +21,12 @@ from splitbrain.experiments.results.store.condition_terms import (
 )
 from splitbrain.experiments.results.store.expectation_terms import (
     ExpectationJudge,
-    doubts_on_shares,
+    check_shares,
     is_also_sql,
     parse_term,
     why_of_group,
 )
+from splitbrain.experiments.results.store.filters import STATES
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.query import Flags, QueryError, query
@@ -34,10 +35,17 @@ from splitbrain.experiments.results.store.term_errors import why_not_sql, why_re
 from splitbrain.experiments.results.store.views import RUNS
 from splitbrain.experiments.results.store.whole_designs import of_whole_designs
 from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
 
 Shorthand: TypeAlias = Callable[[str], Results | None]
 
 SHORT_METRIC = re.compile(rf"(?<![\w.])(?:{'|'.join(SHORT_METRICS)})\b")
+WORDS = {"fabric": tuple(FABRIC_TABLE), "state": (*STATES, "unreadable")}  # the columns whose values are all known
+ON_WORDS = re.compile(
+    rf"""(?:runs\.)?"?(?P<column>{"|".join(WORDS)})"?\s*(?:==?|!=|<>|(?:not\s+)?in)"""
+    r"(?P<words>[\s(]*(?:'[^']*'[\s),]*)+)",
+    re.IGNORECASE,
+)
 
 
 class Conditions:
@@ -55,8 +63,8 @@ class Conditions:
         self.columns = dict.fromkeys((*RUNS, *self.metrics))
         self.judge = ExpectationJudge(store, candidates)
 
-    def matches(self, condition: str, *, by_design: bool = False) -> Matches:
-        """The runs that match. Raises BadRequest with the wrong term and the remedy.
+    def matches(self, condition: str, *, by_design: bool = False) -> set[str]:
+        """The folders of the runs that match. Raises BadRequest with the wrong term and the remedy.
 
         Args:
             by_design: a term on metrics or checks holds for all runs of a design, or for none.
@@ -106,7 +114,7 @@ class Conditions:
         results = self._as_expectation(term)
         names = (name[0].strip('"').lower().removeprefix("runs.") for name in NAME.finditer(term))
         if results is None and any(name in self.metrics for name in names):
-            holding, failing = self.matches(term).folders, self.matches(f"NOT ({term})").folders
+            holding, failing = self.matches(term), self.matches(f"NOT ({term})")
             results = {folder: folder in holding for folder in holding | failing}
         if results is None:
             results = self._with_short_metrics(term)
@@ -135,19 +143,21 @@ class Conditions:
         written_out = SHORT_METRIC.sub(lambda short: SHORT_METRICS[short[0]], term)
         return self._as_expectation(written_out) if written_out != term else None
 
-    def _matches(self, condition: str, decided: Mapping[Term, Results]) -> Matches:
-        """Raises QueryError, or BadRequest for a wrong comparison of a setting."""
+    def _matches(self, condition: str, decided: Mapping[Term, Results]) -> set[str]:
+        """Raises QueryError, or BadRequest for an impossible value or a wrong comparison of a setting."""
         columns = {term: f"term {number}" for number, term in enumerate(decided, 1)}
         sql = with_terms_replaced(condition, {term: f'"{column}"' for term, column in columns.items()})
         flags = {column: decided[term] for term, column in columns.items()}
-        on_shares = [doubt for term in terms_of(sql) for doubt in doubts_on_shares(term.text, self.metrics)]
+        for term in terms_of(sql):
+            check_shares(term.text, self.metrics)
+            _check_word(term.text)
         try:
-            return Matches(self._query(sql, flags), on_shares)
+            return self._query(sql, flags)
         except QueryError:
-            with_settings, flags_of_settings, on_settings = with_flags(sql, self._settings, self._paths)
+            with_settings, flags_of_settings = with_flags(sql, self._settings, self._paths)
             if not flags_of_settings:
                 raise
-        return Matches(self._query(with_settings, {**flags, **flags_of_settings}), on_settings + on_shares)
+        return self._query(with_settings, {**flags, **flags_of_settings})
 
     def _query(self, sql: str, flags: Flags) -> set[str]:
         found = query(self.store, f"SELECT folder FROM runs WHERE ({sql}\n)", runs=self.candidates, flags=flags)
@@ -162,3 +172,12 @@ class Conditions:
     def _paths(self) -> dict[str, None]:
         distinct = {entry.setup: self._settings[entry.folder] for entry in self.candidates if not entry.problem}
         return dict.fromkeys(path for of_run in distinct.values() for path in of_run if path not in self.columns)
+
+
+def _check_word(term: str) -> None:
+    """Raise BadRequest for a term such as `state != 'compelte'`."""
+    if comparison := ON_WORDS.fullmatch(term):
+        column = comparison["column"].lower()
+        for word in re.findall("'([^']*)'", comparison["words"]):
+            if word not in WORDS[column]:
+                raise BadRequest(f"{column} is never {word!r}; {did_you_mean(word, WORDS[column])}")

@@ -4,12 +4,13 @@ The parser and the judge of expectations decide them, from each run's stored met
 """
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.experiments.define.scenario import OWN, SCENARIO
 from splitbrain.experiments.define.spec.shares import percent_left_out
+from splitbrain.experiments.define.spec.units import counts_against_shares
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Arithmetic, Expression, Number
 from splitbrain.experiments.measure.metric_name import MetricName
@@ -52,14 +53,14 @@ def _is_plain(expression: Expression, columns: Collection[str]) -> bool:
     return expression.name + expression.labels in columns
 
 
-def doubts_on_shares(sql: str, own: Collection[str]) -> Iterator[str]:
-    """Warnings for a term of SQL that compares a share with a number above 1, such as `availability < 99`."""
+def check_shares(sql: str, own: Collection[str]) -> None:
+    """Raise BadRequest for a term of SQL that compares a share with a number above 1, such as `availability < 99`."""
     text = AROUND_COLUMN.sub("", sql)
     between = BETWEEN.fullmatch(text)
     for comparison in (f"{between[1]} >= {between[2]}", f"{between[1]} <= {between[3]}") if between else (text,):
         with suppress(expect.MalformedExpectation):
             for problem in percent_left_out(parse_term(comparison, own)):
-                yield f"{sql}: {problem}"
+                raise BadRequest(problem)
 
 
 def why_of_group(line: expect.Expectation) -> str:
@@ -87,7 +88,7 @@ class ExpectationJudge:
 
         Raises: BadRequest if the line names something that no run has: an empty list would say that nothing failed.
         """
-        for problem in percent_left_out(line):
+        for problem in (*percent_left_out(line), *counts_against_shares(line)):
             raise BadRequest(problem)
         self._check_names(line)
         runs = {entry.folder: self._run(entry, line) for entry in self.entries}

@@ -1,7 +1,7 @@
 """Selects runs of a store by the filters that `list`, `compare`, `report` and `load_runs` share."""
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -29,7 +29,6 @@ class RunFilter(NamedTuple):
     ok: bool | None = None
     since: str | None = None
     where: str | None = None
-    warn: Callable[[str], None] | None = None  # gets the warnings on `where`, each time that it is evaluated
     by_design: bool = False  # whether the terms of `where` on metrics and checks keep or drop whole designs
 
 
@@ -112,14 +111,11 @@ def _where(store: Path, candidates: Sequence[Entry], condition: str, filters: Ru
 
     try:
         conditions = Conditions(store, candidates)
-        folders, warnings = conditions.matches(condition)  # only this has all errors and warnings
+        folders = conditions.matches(condition)  # only this has all errors
         if filters.by_design:
-            folders = conditions.matches(condition, by_design=True).folders
+            folders = conditions.matches(condition, by_design=True)
     except BadRequest as error:
         raise BadRequest(f"--where {condition}: {error}") from error
-    if filters.warn is not None:
-        for warning in warnings:
-            filters.warn(warning)
     return folders
 
 

@@ -6,7 +6,8 @@ group_entries   1. the path of a run's folder, which gives nothing   2. `@last-g
                 3. a tag that is no group's id   4. a sweep's id, for its newest group   5. a group's id
                 6. a prefix of 4, or of the id of a group outside sweeps   7. `NAME~N`
 group_folders   1. as `group_entries`   2. as `run_folder`
-latest_folders  1. `NAME`, unless it is also a run's path, folder name or id, a group's id or a tag
+latest_folders  1. `NAME`, unless it is also a run's path, folder name or id, a group's id or a tag. A tag
+                   can't be given an experiment's name; if an experiment has got a tag's, that name is an error
                 2. as `group_folders`
 find_entries    1. a group's id   2. as `group_folders`
 
@@ -21,6 +22,7 @@ from os.path import isfile
 from pathlib import Path
 from typing import TypeVar
 
+from splitbrain.experiments.define.spec.catalogue import names_of_experiments
 from splitbrain.experiments.results.store.description import PLAN, is_run_folder
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.index import LOCK, Entry, entries, entry_of, locked
@@ -28,6 +30,10 @@ from splitbrain.experiments.text.plurals import counted
 
 SHOWN = 5  # most names listed in an error
 T = TypeVar("T")
+
+
+class AmbiguousName(StoreError):
+    """A name of both an experiment and a tag."""
 
 
 def run_folder(store: Path, name: str) -> Path:
@@ -85,9 +91,24 @@ def latest_folders(store: Path, name: str) -> list[Path]:
         return group_folders(store, name)
     stored = entries(store)
     groups = groups_by_experiment(stored).get(name)
-    if not groups or _has_exact_match(stored, name):
+    if not groups:
         return group_folders(store, name)
-    return [store / entry.folder for entry in stored if entry.group == groups[-1]]
+    latest = [entry for entry in stored if entry.group == groups[-1]]
+    tagged = [entry for entry in stored if name in entry.tags]
+    if tagged and tagged != latest:
+        raise AmbiguousName(
+            f"{name!r} is both an experiment and a tag; write {name}~0 for the experiment, or rename the tag: "
+            f"`splitbrain tag {name} NEW --remove {name}`"
+        )
+    return group_folders(store, name) if _has_exact_match(stored, name) else [store / entry.folder for entry in latest]
+
+
+def check_new_tags(store: Path, tags: Iterable[str]) -> None:
+    """Raise StoreError for a tag with the name of a stored or a built-in experiment."""
+    taken = {*(entry.experiment for entry in entries(store)), *names_of_experiments()}
+    for name in tags:
+        if name in taken:
+            raise StoreError(f"{name!r} is no tag: it is the name of an experiment; take another, such as {name}-old")
 
 
 def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:

@@ -7,7 +7,7 @@ import operator
 import re
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from typing import NamedTuple, TypeAlias
+from typing import TypeAlias
 
 from splitbrain.experiments.define.spec.amounts import amount_of, size_order
 from splitbrain.experiments.define.spec.problem import dotted_path
@@ -32,27 +32,22 @@ Results: TypeAlias = Mapping[str, bool | None]  # of a term, by folder
 Settings: TypeAlias = Mapping[str, Mapping[str, str]]  # of each run by its folder: path -> text
 
 
-class Compared(NamedTuple):
-    """A comparison of a setting, decided for each run that has the setting."""
-
-    results: Results
-    doubt: str  # why the value is probably a mistake; else empty
+class ImpossibleValue(BadRequest):
+    """A comparison with a value that the setting can't have: `=` would select no run, and `!=` all."""
 
 
-def with_flags(condition: str, settings: Settings, paths: Collection[str]) -> tuple[str, dict[str, Results], list[str]]:
-    """The condition with a column in place of each comparison of a setting, these columns, and warnings."""
-    sql, flags, warnings = "", dict[str, Results](), []
+def with_flags(condition: str, settings: Settings, paths: Collection[str]) -> tuple[str, dict[str, Results]]:
+    """The condition with a column in place of each comparison of a setting, and these columns. Raises BadRequest."""
+    sql, flags = "", dict[str, Results]()
     copied = position = 0
     while token := NAME.search(condition, position):
         position, path = token.end(), dotted_path(token["name"] or "")
         if path in paths and (comparison := COMPARISON.match(condition, position)):
             column = f"setting {len(flags) + 1}"
-            flags[column], doubt = compare_setting(path, comparison["sign"], _unquoted(comparison["value"]), settings)
-            if doubt:
-                warnings.append(f"{path}: {doubt}")
+            flags[column] = compare_setting(path, comparison["sign"], _unquoted(comparison["value"]), settings)
             sql += f'{condition[copied : token.start()]}"{column}"'
             copied = position = comparison.end()
-    return sql + condition[copied:], flags, warnings
+    return sql + condition[copied:], flags
 
 
 def with_blanks(term: str, settings: Settings, paths: Collection[str]) -> Results | None:
@@ -64,9 +59,7 @@ def with_blanks(term: str, settings: Settings, paths: Collection[str]) -> Result
     if not comparison or (path := dotted_path(comparison["name"])) not in paths:
         return None
     wanted = comparison["value"]
-    results, doubt = compare_setting(path, comparison["sign"], wanted, settings)
-    if doubt:
-        raise BadRequest(doubt)
+    results = compare_setting(path, comparison["sign"], wanted, settings)
     is_stored = any(of_run.get(path) == wanted for of_run in settings.values())
     is_one_value = _kinds(wanted) or wanted[0] + wanted[-1] in ("[]", "{}")  # other words may lack an AND between them
     return results if is_stored or is_one_value else None
@@ -77,8 +70,11 @@ def _unquoted(value: str) -> str:
     return value[1:-1].replace(2 * quote, quote) if quote in "'\"" else value
 
 
-def compare_setting(path: str, sign: str, wanted: str, settings: Settings) -> Compared:
-    """Decide a comparison. A value that has no size is neither larger nor smaller. Raises BadRequest."""
+def compare_setting(path: str, sign: str, wanted: str, settings: Settings) -> Results:
+    """Decide a comparison for each run that has the setting. A value that has no size is neither larger nor smaller.
+
+    Raises: BadRequest, and ImpossibleValue if the setting can't have the value.
+    """
     if wanted.lower() in ("true", "false"):
         wanted = wanted.lower()
     by_folder = {folder: of_run[path] for folder, of_run in settings.items() if path in of_run}
@@ -89,28 +85,30 @@ def compare_setting(path: str, sign: str, wanted: str, settings: Settings) -> Co
     # A limit need not be a value of the setting, as in `cluster.nodes > 0`; and zero needs no unit.
     is_limit = bool(sizes) and (sign in ORDERS or wanted == "0")
     if equal:
-        doubt = ""
+        problem = ""
     elif is_limit:
-        doubt = _beyond_shares(wanted) if any(value.endswith("%") for value in values) else ""
+        problem = _beyond_shares(wanted) if any(value.endswith("%") for value in values) else ""
     else:
-        doubt = _why_doubtful(_with_kind_of_workload(path, settings), wanted, values)
+        problem = _why_impossible(_with_kind_of_workload(path, settings), wanted, values)
+    if problem:
+        raise ImpossibleValue(problem)
 
     if sign in ORDERS and not _kinds(wanted):
-        raise BadRequest(doubt or f"{sign} compares amounts, and {wanted} is none; write = or !=")
+        raise BadRequest(f"{sign} compares amounts, and {wanted} is none; write = or !=")
     if _kinds(wanted) and not sizes and (amounts := sorted(filter(_kinds, values), key=size_order)):
-        raise BadRequest(doubt or f"{wanted} has another unit than the values of {path}; {there_are(amounts)}")
+        raise BadRequest(f"{wanted} has another unit than the values of {path}; {there_are(amounts)}")
     results: dict[str, bool | None]
     if sign in ORDERS:
         results = {value: ORDERS[sign](sizes[value], _size(wanted)) if value in sizes else None for value in values}
     else:
         results = {value: value in equal if sign in EQUAL else value not in equal for value in values}
-    return Compared({folder: results[value] for folder, value in by_folder.items()}, doubt)
+    return {folder: results[value] for folder, value in by_folder.items()}
 
 
-def _why_doubtful(path: str, wanted: str, values: Collection[str]) -> str:
-    from splitbrain.experiments.results.store.setting_values import why_doubtful  # lazy: it loads the model of a file
+def _why_impossible(path: str, wanted: str, values: Collection[str]) -> str:
+    from splitbrain.experiments.results.store.setting_values import why_impossible  # lazy: it loads the model of a file
 
-    return why_doubtful(path, wanted, values)
+    return why_impossible(path, wanted, values)
 
 
 def _with_kind_of_workload(path: str, settings: Settings) -> str:

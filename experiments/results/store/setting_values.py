@@ -30,7 +30,7 @@ class Reading(NamedTuple):
     problem: str  # empty if it is valid
 
 
-def why_doubtful(path: str, wanted: str, values: Collection[str]) -> str:
+def why_impossible(path: str, wanted: str, values: Collection[str]) -> str:
     """Why no run can be equal to a value, with the remedy; empty if one could.
 
     Args:

@@ -4,6 +4,7 @@ import msgspec
 from flask import Blueprint, Response, request
 
 from splitbrain.experiments.results.store.marks import tag
+from splitbrain.experiments.results.store.naming import check_new_tags
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.tools.ui.layout import live, notice, shell
@@ -13,7 +14,7 @@ from splitbrain.experiments.tools.ui.table import controls
 from splitbrain.experiments.tools.ui.table.best import best_panel
 from splitbrain.experiments.tools.ui.table.cells import drawn_table
 from splitbrain.experiments.tools.ui.table.designs import designs_table, with_shown_metrics
-from splitbrain.experiments.tools.ui.table.listing import Listing, listing_of, matching_rows, passed_filter
+from splitbrain.experiments.tools.ui.table.listing import Listing, listing_of, matching_rows
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.verdicts import command_list
 
@@ -37,7 +38,7 @@ def table() -> Response:
     if not served_entries():
         return shell("Runs", _no_runs(), tab="Runs", files=["live.js"])
     try:
-        rows, problem = matching_rows(), "; ".join(dict.fromkeys(passed_filter().warnings))
+        rows, problem = matching_rows(), ""
     except BadRequest as error:
         rows, problem = [], str(error)
     listing = listing_of(rows)
@@ -69,6 +70,7 @@ def change_tags() -> dict[str, int]:
     except (msgspec.DecodeError, UnicodeError) as error:
         raise BadRequest(f"this is no change of tags: {error}") from error
     folders = {folder_of(entry) for row in rows_named(change.rows) for entry in row.entries}
+    check_new_tags(store(), change.add)
     for folder in sorted(folders):
         tag(folder, add=change.add, remove=change.remove)
     return {"runs": len(folders)}

@@ -23,6 +23,7 @@ from splitbrain.experiments.define.spec.relative_paths import files_named
 from splitbrain.experiments.results.opening import find_run, open_run
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.run.kept_code import folder_of, running_code_of
+from splitbrain.experiments.run.named_runs import single_target
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.rerun_notes import Original, run_name
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -48,6 +49,7 @@ class Target(NamedTuple):
 
 def path_of(name: str, store: Path) -> Path:
     """The file or plan that a command line names. Raises StoreError."""
+    name = single_target(name, store)
     path = experiment_file(Path(name))
     if not path.is_file() and path.suffix in (".yaml", ".yml"):
         raise BadRequest(f"there is no file {name}")

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from splitbrain.experiments.measure.expect.grammar import UNITS
-from splitbrain.experiments.results.store.condition_terms import QUOTED, Matches, terms_of, with_terms_replaced
+from splitbrain.experiments.results.store.condition_terms import QUOTED, terms_of, with_terms_replaced
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.ui.served import store
@@ -20,8 +20,8 @@ WORD = re.compile(rf"(?:{QUOTED}|\[[^\[\]]*\]|\([^()]*\)|\S)+")  # quotes and br
 INNER_WORDS = (*KEYWORDS, *OPERATORS, "AND")
 
 
-def matching(entries: Sequence[Entry], text: str) -> Matches:
-    """The runs that pass the filter. Raises BadRequest."""
+def matching(entries: Sequence[Entry], text: str) -> set[str]:
+    """The folders of the runs that pass the filter. Raises BadRequest."""
     if not _is_beyond_short_terms(text):
         with suppress(BadRequest):
             return short_matches(entries, text)
@@ -29,8 +29,8 @@ def matching(entries: Sequence[Entry], text: str) -> Matches:
         return _where(entries, text)
     except BadRequest:
         with suppress(BadRequest):
-            if found := short_matches(entries, text).folders:  # what looked like a condition are the words of a note
-                return Matches(found, [])
+            if found := short_matches(entries, text):  # what looked like a condition are the words of a note
+                return found
         if _is_beyond_short_terms(text) and (joined := _with_and_for_spaces(entries, text)) != text:
             return _where(entries, joined)
         raise
@@ -45,7 +45,7 @@ def _with_and_for_spaces(entries: Sequence[Entry], text: str) -> str:
     for term in terms_of(text):
         parts = _parts(term.text)
         words = [part for part in parts if not (COMPARISON.search(part) or VERDICT.search(part))]
-        if len(parts) > 1 and all(short_matches(entries, word).folders for word in words):
+        if len(parts) > 1 and all(short_matches(entries, word) for word in words):
             replacements[term] = f"({' AND '.join(parts)})"
     return with_terms_replaced(text, replacements)
 
@@ -65,21 +65,18 @@ def _parts(term: str) -> list[str]:
     return parts
 
 
-def _where(entries: Sequence[Entry], condition: str) -> Matches:
+def _where(entries: Sequence[Entry], condition: str) -> set[str]:
     from splitbrain.experiments.results.store.conditions import Conditions  # lazy: it loads DuckDB
 
     variants = {entry.variant for entry in entries}
-    on_short_terms: list[str] = []
 
     def as_short_terms(term: str) -> dict[str, bool] | None:
         if _is_beyond_short_terms(term) or ("." in term and term.partition(".")[0] in variants):
             return None
-        folders, warnings = short_matches(entries, term)
-        on_short_terms.extend(warnings)
+        folders = short_matches(entries, term)
         return {entry.folder: entry.folder in folders for entry in entries}
 
-    folders, warnings = Conditions(store(), entries, as_short_terms).matches(condition)
-    return Matches(folders, warnings + on_short_terms)
+    return Conditions(store(), entries, as_short_terms).matches(condition)
 
 
 def _is_beyond_short_terms(text: str) -> bool:

@@ -6,7 +6,6 @@ raft -tag:old result:ok linearizable=passed nodes>=5 fsync=2ms latency_p99_ms<1.
 import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Any, TypeAlias
 
@@ -14,10 +13,10 @@ from splitbrain.experiments.define.spec.amounts import amount_of
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics import METRICS, metric_definition
 from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, UNKNOWN, result_word
-from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS, Matches
+from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import paths_ending_in
-from splitbrain.experiments.results.store.setting_terms import ORDERS, Settings, compare_setting
+from splitbrain.experiments.results.store.setting_terms import ORDERS, ImpossibleValue, Settings, compare_setting
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
@@ -40,16 +39,16 @@ FIELDS: dict[str, Texts] = {
 }
 
 
-def short_matches(entries: Sequence[Entry], text: str) -> Matches:
-    """The runs that pass some short terms. Raises BadRequest."""
-    kept, warnings = list(entries), list[str]()
+def short_matches(entries: Sequence[Entry], text: str) -> set[str]:
+    """The folders of the runs that pass some short terms. Raises BadRequest."""
+    kept = list(entries)
     for minus, name, sign, quoted in TERM.findall(text):
         value = quoted.strip('"')
         if value and (name or value.lower() != "and"):  # a comparison without a value is still being typed
-            test = _comparison(entries, name, sign, value, warnings) if name else _word(value.lower())
+            test = _comparison(entries, name, sign, value) if name else _word(value.lower())
             wanted = bool(minus) == (sign == "!=")
             kept = [entry for entry in kept if test(entry) == wanted]
-    return Matches({entry.folder for entry in kept}, warnings)
+    return {entry.folder for entry in kept}
 
 
 def _word(word: str) -> Test:
@@ -60,8 +59,8 @@ def _word(word: str) -> Test:
     return test
 
 
-def _comparison(entries: Sequence[Entry], name: str, sign: str, value: str, warnings: list[str]) -> Test:
-    """The test of a field, a metric, a check or a setting. It adds to `warnings` if a setting can't have the value."""
+def _comparison(entries: Sequence[Entry], name: str, sign: str, value: str) -> Test:
+    """The test of a field, a metric, a check or a setting. Raises BadRequest."""
     compare: Callable[[Any, Any], bool] = ORDERS.get(sign, operator.eq)
     metric = name if any(name in entry.metrics for entry in entries) else ALIASES.get(name, name)
     if name in FIELDS:
@@ -79,9 +78,7 @@ def _comparison(entries: Sequence[Entry], name: str, sign: str, value: str, warn
         paths = _paths_named(name, settings, entries)
         texts = partial(_setting_values, paths)
         if not any(value.lower() in map(str.lower, texts(entry)) for entry in distinct(entries)):  # capitals aside
-            with suppress(BadRequest):  # `--where` would refuse it, but a short term has its own rules
-                if doubt := compare_setting(paths[0], "=" if sign == ":" else sign, value, settings).doubt:
-                    warnings.append(f"{paths[0]}: {doubt}")
+            _check_possible(paths[0], "=" if sign == ":" else sign, value, settings)
 
     wanted = amount_of(value)
     if compare is operator.eq and (wanted is None or name in FIELDS):
@@ -96,6 +93,16 @@ def _comparison(entries: Sequence[Entry], name: str, sign: str, value: str, warn
         return amount is not None and compare(amount[1], wanted[1])
 
     return lambda entry: any(map(holds, texts(entry)))
+
+
+def _check_possible(path: str, sign: str, value: str, settings: Settings) -> None:
+    """Raise BadRequest if a setting can't have a value."""
+    try:
+        compare_setting(path, sign, value, settings)
+    except ImpossibleValue as error:
+        raise BadRequest(f"{path}: {error}") from error
+    except BadRequest:
+        pass  # `--where` would refuse it, but a short term has its own rules
 
 
 def _one_of(name: str, value: str, words: Collection[str]) -> str:

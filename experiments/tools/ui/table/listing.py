@@ -12,7 +12,6 @@ from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS, own_amon
 from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.readings import OUTAGE, WORST_OUTAGE, key_metrics
-from splitbrain.experiments.results.store.condition_terms import Matches
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.sort_keys import sorted_indexes
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
@@ -65,17 +64,17 @@ def matching_rows() -> list[Row]:
     return rows_with(matching_folders())
 
 
-def passed_filter() -> Matches:
+def passed_filter() -> set[str]:
     """What the text in the filter selects. Raises BadRequest."""
     if "passed" not in g:  # a condition may read every run's summary
         g.passed = matching(served_entries(), request.args.get("q", ""))
-    passed: Matches = g.passed
+    passed: set[str] = g.passed
     return passed
 
 
 def matching_folders() -> set[str]:
     """The folders of the runs that pass the filters. Raises BadRequest or NotFound."""
-    passed = passed_filter().folders
+    passed = passed_filter()
     entries = [entry for entry in served_entries() if entry.folder in passed]
     for facet in FACETS:
         if wanted := request.args.get(facet):
