@@ -26,7 +26,7 @@ from splitbrain.experiments.define.spec import InvalidFile, Problem, Spec, load_
 from splitbrain.experiments.define.spec.catalogue import CATALOG, experiment_file
 from splitbrain.experiments.define.spec.document import read_tree, tree_of
 from splitbrain.experiments.define.spec.finding_header import header_of
-from splitbrain.experiments.define.spec.load import source_of, spec_of
+from splitbrain.experiments.define.spec.load import check_scenarios_keep_values, source_of, spec_of
 from splitbrain.experiments.define.spec.models import MAX_REPEATS
 from splitbrain.experiments.define.spec.problem import dotted_path
 from splitbrain.experiments.define.spec.relative_paths import locate
@@ -104,19 +104,12 @@ def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> RunRequ
     spec = spec_of(
         tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR
     )
-    return RunRequest(of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
+    return RunRequest(_chosen_plans(spec, changes, "the mapping"), None)
 
 
 def only_plan(found: list[Plan], changes: Changes) -> Plan:
-    """The one plan that the seed and the sets of some changes choose. Raises BadRequest if they leave several."""
-    sets = overrides(changes)
+    """The one plan that the seed of some changes chooses. Raises BadRequest if it leaves several."""
     found = [plan for plan in found if plan.seed == changes.seed] or found
-    for path, text in sets.items():
-        matching = [plan for plan in found if path not in plan.matrix or plain_text(plan.matrix[path]) == text]
-        if not matching:
-            values = ", ".join(dict.fromkeys(plain_text(plan.matrix[path]) for plan in found))
-            raise BadRequest(f"sets {path}={text}: the experiment's matrix overrides that; choose one of {values}")
-        found = matching
     if len(found) == 1:
         return found[0]
     choices = {"variant=": [str(plan.variant) for plan in found], "seed=": [str(plan.seed) for plan in found]}
@@ -191,9 +184,13 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
 
 def load_changed(path: Path, changes: Changes) -> tuple[Spec, list[Plan]]:
     """An experiment file with the command line's changes, and its plans. Raises InvalidFile or BadRequest."""
-    fabric = changes.fabric or SIMULATOR
-    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=fabric)
-    return spec, of_variant(unfold(spec, fabric=fabric), changes, str(path))
+    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR)
+    return spec, _chosen_plans(spec, changes, str(path))
+
+
+def _chosen_plans(spec: Spec, changes: Changes, source: str) -> list[Plan]:
+    check_scenarios_keep_values([point for point in spec.points if selects(changes.variant, point.variant)])
+    return of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, source)
 
 
 def of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:

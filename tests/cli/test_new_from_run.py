@@ -22,7 +22,7 @@ from splitbrain.experiments.tools.debug.debugger.target import needs_trust
 VARIANTS = """\
 variants:
   plain: {}
-  slow: {cluster.fsync: 4ms, system.raft.pre_vote: false}
+  slow: {cluster.fsync: 4ms, system.raft.pre_vote: false, system.raft.batch: 4}
 matrix: {workload.register.keys: [2, 3]}
 """
 SETS = (

@@ -107,9 +107,8 @@ class TestRun:
         assert runs[0]["params"]["cluster.nodes"] == "5"
 
     def test_what_is_odd_about_the_file_is_told_before_it_runs(self, tmp_path: Path) -> None:
-        file = write(tmp_path, SMALL + "matrix: {cluster.fsync: [1ms, 2ms]}\n")
-        said = splitbrain("run", file, "--set", "cluster.fsync=5ms", store=tmp_path)
-        assert "--set cluster.fsync=5ms: cluster.fsync: this has no effect" in said.err
+        file = write(tmp_path)
+        assert "no effect" in splitbrain("run", file, "--set", "system.raft.staleness=1s", store=tmp_path).err
         assert "no effect" not in splitbrain("run", file, "--set", "cluster.nodes=5", store=tmp_path).err
 
     def test_the_view_shows_what_no_client_was_free_for(self, tmp_path: Path) -> None:

@@ -76,15 +76,22 @@ def test_a_wrong_grid_is_refused_before_anything_runs(tmp_path: Path, args: list
     assert not (tmp_path / "s").exists()
 
 
-def test_an_axis_that_variants_override_is_refused_or_warned_of(tmp_path: Path) -> None:
+def test_an_axis_that_makes_variants_equal_is_refused(tmp_path: Path) -> None:
     variants = "variants: {a: {cluster.fsync: 1ms}, b: {cluster.fsync: 2ms, cluster.nodes: 3}}\n"
     asked = ("sweep", write(tmp_path, QUICK + variants), "--over")
     refused = splitbrain(*asked, "cluster.fsync=1ms,5ms", store=tmp_path / "s")
     assert refused.code == 2
-    assert "--over cluster.fsync has no effect" in refused.err
-    assert "variants.NAME.cluster.fsync" in refused.err
-    assert "no effect in some rows: variant b" in splitbrain(*asked, "cluster.nodes=5", store=tmp_path / "s").err
-    assert "no effect" not in splitbrain(*asked, "variants.a.cluster.fsync=5ms", store=tmp_path / "s").err
+    assert "makes the variants a and b equal" in refused.err
+    assert "variants.b.cluster.fsync" in refused.err
+
+
+def test_a_variant_of_another_system_runs_once_and_is_compared_at_each_point(tmp_path: Path) -> None:
+    variants = "variants: {a: {}, b: {system: dynamo}}\n"
+    compared = QUICK.replace("availability >= 1%", "a.operations + b.operations > 0")
+    file = write(tmp_path, compared.replace("check: [linearizable]\n", variants))
+    said = splitbrain("sweep", file, "--over", "system.dynamo.w=1,2", "--jobs", 1, store=tmp_path / "s")
+    labels = [(run.plan.variant, run.plan.system.name, *run.plan.matrix.values()) for run in runs(tmp_path / "s")]
+    assert (said.code, sorted(labels)) == (0, [("a", "raft"), ("b", "dynamo", "1"), ("b", "dynamo", "2")])
 
 
 VARIANTS = QUICK + "variants: {fast: {cluster.fsync: 1ms}, slow: {cluster.fsync: 20ms}}\n"

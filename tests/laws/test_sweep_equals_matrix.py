@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.command import splitbrain
 
+from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.request import Changes, load_changed
 from splitbrain.experiments.run.sweep import Axis, plan_sweep
 
@@ -71,12 +72,11 @@ def test_the_plans_are_equal(tmp_path_factory, keys, paths):
     assert in_any_order(swept(sweep, axes)) == in_any_order(load_changed(matrix, Changes())[1])
 
 
-def test_an_axis_that_the_scenarios_set_runs_with_a_warning(tmp_path):
+def test_an_axis_that_the_scenarios_set_is_refused(tmp_path):
     keys = {"scenarios": KILL, "chaos": [], "variants": {"a": {}, "b": {}}}
-    file, matrix = both_files(tmp_path, keys, {"duration": ["3s", "4s"]})
-    sweep = plan_sweep(file, [Axis("duration", ("3s", "4s"))], sets={}, fabric="sim")
-    assert in_any_order(sweep.plans) == in_any_order(load_changed(matrix, Changes())[1])
-    assert "this has no effect: the scenarios set it themselves" in [warning.message for warning in sweep.warnings]
+    file, _ = both_files(tmp_path, keys, {})
+    with pytest.raises(InvalidFile, match="the scenarios set it"):
+        plan_sweep(file, [Axis("duration", ("3s", "4s"))], sets={}, fabric="sim")
 
 
 @pytest.mark.parametrize(("verdict", "code"), [("disagrees", 0), ("holds", 1)])

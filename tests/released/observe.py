@@ -17,8 +17,10 @@ from click.testing import CliRunner
 
 import splitbrain
 from splitbrain.experiments.cli import cli
+from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec.catalogue import CATALOG
-from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.define.spec.load import read_extended, spec_of, with_overrides
+from splitbrain.experiments.run.request import Changes, overrides
 
 TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "list", tuple: "list", dict: "mapping"}
 STABLE_VALUES = (".ok", ".valid", ".holds", ".identical", ".variant", ".name")
@@ -65,8 +67,13 @@ def built_in(name):
 
 
 def planned(name, *sets):
-    """Each variant of a built-in experiment under these overrides, with the number of its workloads."""
-    plans = plans_of(built_in(name), Path("runs"), Changes(sets=sets, repeat=1)).plans
+    """Each variant of a built-in experiment with these overrides in its base, and the number of its workloads.
+
+    As `--set` values they would replace those of the variants, and make these equal.
+    """
+    path = Path(built_in(name))
+    tree = with_overrides(read_extended(path), overrides(Changes(sets=sets, repeat=1)))
+    plans = unfold(spec_of(tree, path, {}), fabric="sim")
     return Counter(f"{plan.variant} with {len(plan.workloads)} workloads" for plan in plans)
 
 

@@ -308,8 +308,6 @@ def test_several_runs_are_refused_until_one_is_chosen() -> None:
     several = RAFT | {"repeat": 2, "variants": {"a": {}, "b": {}}, "matrix": {"cluster.nodes": [3, 5]}}
     with pytest.raises(BadRequest, match=r"is 8 runs.*variant= \(a, b\) and seed= \(\d, \d\) and sets=.*\(3, 5\)"):
         splitbrain.simulate(several)
-    with pytest.raises(BadRequest, match="choose one of 3, 5"):
-        splitbrain.simulate(several, variant="b", seed=7, sets={"cluster.nodes": "4"})
     plan = splitbrain.simulate(several, variant="b", seed=7, sets={"cluster.nodes": "5"}).finish().stored.plan
     assert (plan.variant, plan.seed, len(plan.cluster.regions)) == ("b", 7, 5)
 

@@ -99,7 +99,6 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         combined=options["combined"],
         told=progress.show,
     )
-    _warn_of_overridden(tipping, sets)
     for note in tipping.probes.notes:
         print_to_stderr(note)
     progress.about = tipping.about(every_size=every_size)
@@ -117,7 +116,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         code, failed = FABRIC_FAILED, {"error": str(error)}
     except KeyboardInterrupt:
         return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
-    commands = _commands(outcome, file, sets)
+    commands = _commands(outcome, file, tipping.cases[0].given)
     page = (store / f"tip-{outcome.experiment}.html").absolute()
     try:
         write_atomically(page, tip_page(outcome, commands).html().encode())
@@ -148,14 +147,6 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     return Answer(document, view, code)
 
 
-def _warn_of_overridden(tipping: TippingSearch, sets: Mapping[str, str]) -> None:
-    first = tipping.cases[0].changes  # the values of a matrix are tried on the first variant
-    changes = [case.changes if case.variant else first | case.changes for case in tipping.cases]
-    for path, text in sets.items():
-        if all(str(changed.get(path, text)) != text for changed in changes):
-            print_to_stderr(f"--set {path}={text} has no effect: the file's variants or its matrix set it again")
-
-
 def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str, str]:
     """The follow-up command that reproduces the first case's tipping point."""
     base = outcome.cases[0]
@@ -168,7 +159,7 @@ def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str
     has_matrix = "matrix" in written or any(path.startswith("matrix") for path in sets)
     last = {"matrix": "null"} if has_matrix else {}
     last |= {"scenarios": "null"} if "scenarios" in (*written, *sets) else {}  # the search leaves them out
-    if has_matrix or sets:  # here a variant overrides `--set`; with `run --variant` it is the other way round
+    if has_matrix:
         last |= {path: json.dumps(value) for path, value in base.changes.items()}
     if "stop_when" in (written.get("chaos") or ()) or "chaos.stop_when" in sets:  # the search ignores it
         last["chaos.stop_when"] = "[]"

@@ -1,7 +1,8 @@
 """Reads and validates an experiment file, from its text to a `Spec`. Start with load.py, then models.py.
 
 document   parses YAML into a tree with line numbers
-overrides  applies --set and variants to the tree
+overrides  merges one tree into another
+points     applies variants, --set and the matrix, in this order
 products   pastes the settings of the product that `like` names
 models     the file's keys, with their defaults
 fields     turns unit markers into readers of values

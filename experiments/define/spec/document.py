@@ -16,12 +16,14 @@ import yaml
 
 from splitbrain.experiments.define.spec.catalogue import built_in_hint
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem, path_text
+from splitbrain.experiments.define.spec.typing_slips import SplitNumbers, lacking_colon, split_at_comma
 from splitbrain.experiments.text.decoding import decoded, undecodable
 
 MAX_BYTES = 1_000_000
 MAX_DEPTH = 24
 MAX_VALUES = 200_000  # with each alias counted as often as it is used
 TOO_DEEP = f"values are nested more than {MAX_DEPTH} deep, aliases unfolded"
+BLANK = "it has no value; write one, or leave the key out (null is the value none)"
 Scalar: TypeAlias = str | int | float | bool | None
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _INTEGER = re.compile(r"[-+]?(?:0|[1-9]\d{0,18})")
@@ -51,12 +53,19 @@ class Tree:
     warning: tuple[Mark, str] | None = field(default=None, compare=False)  # on the override that made this mapping
     is_blank: bool = field(default=False, compare=False)  # whether nothing was written, not even null
     has_replaced: bool = field(default=False, compare=False)  # whether it is a null over a scenario or a workload
+    is_stored: bool = field(default=False, compare=False)  # whether it is a scalar that an earlier release has stored
+    as_typed: str = field(default="", compare=False)  # for a part of `[1,500ms]`: the text that YAML has split
+
+    @property
+    def is_forgotten(self) -> bool:
+        """Whether it is blank in a file that the user can correct."""
+        return self.is_blank and not self.is_stored
 
     def has_blanks(self) -> bool:
         """Whether `blanks` has any. It builds no paths, since a hunt asks for each of hundreds of files."""
         trees = [self]
         for tree in trees:
-            if tree.is_blank:
+            if tree.is_forgotten:
                 return True
             if type(tree.value) is dict:
                 trees += tree.value.values()
@@ -66,7 +75,7 @@ class Tree:
 
     def blanks(self, path: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
         """The paths of the values that were left blank."""
-        if self.is_blank:
+        if self.is_forgotten:
             yield path
         elif isinstance(self.value, dict | list):
             for key, inner in self.value.items() if isinstance(self.value, dict) else enumerate(self.value):
@@ -79,6 +88,16 @@ class Tree:
         if isinstance(self.value, list):
             return [inner.plain() for inner in self.value]
         return self.value
+
+    def at(self, path: Iterable[str | int]) -> Tree:
+        """The value at a path, or at its longest prefix that exists."""
+        tree = self
+        for part in path:
+            inner: Any = dict(enumerate(tree.value)) if isinstance(tree.value, list) else tree.value
+            if not isinstance(inner, dict) or part not in inner:
+                break
+            tree = inner[part]
+        return tree
 
     def mark_of(self, path: tuple[str | int, ...]) -> Mark:
         """The position of a path, or of its longest prefix that exists."""
@@ -108,7 +127,7 @@ def read_tree(path: Path) -> Tree:
 
 def parse(text: str, file: str, *, may_be_list: bool = False) -> Tree:
     """Parse a text. Raises InvalidFile with every duplicate key, or with the position of a syntax error."""
-    reader = _Reader(file)
+    reader = _Reader(file, text)
     try:
         # Examples copied from a web page contain no-break spaces, which YAML does not treat as white space.
         tree = reader.read(yaml.parse(text.replace("\u00a0", " "), Loader=_LOADER))
@@ -212,15 +231,15 @@ class _Open:
     before: int  # the count of values when it was opened
     key: str | None = None  # in a mapping: the key whose value comes next
     depth: int = 1  # its nesting depth so far, itself included, with aliases expanded
-    last: tuple[int, str] = (-1, "")  # in a mapping: the end offset of the last plain value, and that value
-    comma: str = ""  # the previous value, if `key` follows its comma without a space
+    is_flow: bool = False  # whether it stands in brackets or braces, where a comma ends a value
 
 
 class _Reader:
     """Builds a tree from the parser's events, without recursion."""
 
-    def __init__(self, file: str) -> None:
+    def __init__(self, file: str, text: str) -> None:
         self.file = file
+        self.split_numbers = SplitNumbers(text)
         self.problems: list[Problem] = []
         self.values = 0
         self.anchors: dict[str, _Anchored] = {}
@@ -278,18 +297,20 @@ class _Reader:
         if self._is_key():
             self._new_key(value, event)
         else:
-            if plain and self.open:
-                self._plain_value(value, event)
+            if plain and self.open and self.open[-1].is_flow:
+                self._value_in_brackets(tree, event)
             self._take(tree, event)
 
-    def _plain_value(self, value: str, event: Any) -> None:
-        """Report a decimal comma between braces: YAML reads 31,5ms as the value 31 and a key 5ms without a value."""
-        mapping = self.open[-1]
-        key, before = mapping.key or "", mapping.comma
-        if not value and before[-1:].isdecimal() and key[:1].isdecimal():
-            message = f"{before},{key} is two entries for YAML; write decimals with a point: {before}.{key}"
-            self.problems.append(Problem(self.file, self._mark(event).line, self.path(), message))
-        mapping.last = (event.end_mark.index, value)
+    def _value_in_brackets(self, tree: Tree, event: Any) -> None:
+        """Report a slip that makes a key without a value. A list may be meant as YAML reads it, as `[1,2]` is."""
+        collection = self.open[-1]
+        if isinstance(collection.tree.value, list):
+            tree.as_typed = self.split_numbers.around(event)
+        elif tree.is_blank:
+            if message := lacking_colon(collection.key or ""):
+                self.problems.append(Problem(self.file, tree.mark.line, self.path(), message))
+        elif typed := self.split_numbers.around(event):
+            self.problems.append(Problem(self.file, tree.mark.line, self.path(), split_at_comma(typed)))
 
     def _is_key(self) -> bool:
         """Whether the next scalar is a key of the innermost mapping."""
@@ -297,11 +318,10 @@ class _Reader:
 
     def _new_key(self, key: str, event: Any) -> None:
         mapping, mark = self.open[-1].tree, self._mark(event)
-        end, value = self.open[-1].last
-        self.open[-1].key, self.open[-1].comma = key, value if event.start_mark.index == end + 1 else ""
+        self.open[-1].key = key
         if key == "<<":
             self._refuse(event, "merge keys (<<) are not read; `extends:` and `variants:` merge")
-        if key in mapping.keys:
+        if key in mapping.keys and not self.split_numbers.covers(event):
             first = mapping.keys[key].line
             message = f"the key {key!r} appears twice, first in line {first}; YAML would drop that one silently"
             self.problems.append(Problem(self.file, mark.line, self.path(), message))
@@ -336,7 +356,7 @@ class _Reader:
         tree = Tree(self._mark(event), {} if mapping else [])
         if event.anchor:
             self.anchors.pop(event.anchor, None)
-        self.open.append(_Open(tree, event.anchor, self.values - 1))
+        self.open.append(_Open(tree, event.anchor, self.values - 1, is_flow=bool(event.flow_style)))
 
     def _end(self, event: Any) -> None:
         ended = self.open.pop()

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import cache, reduce
+from functools import cache
 from itertools import islice, starmap
 from pathlib import Path
 from typing import Any
@@ -12,11 +12,12 @@ import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.define.revision import REVISION_KEY, too_new
-from splitbrain.experiments.define.scenario import OWN, ScenarioPlan
-from splitbrain.experiments.define.selection import Selection, selected, selects
+from splitbrain.experiments.define.scenario import OWN, ScenarioPlan, is_under_chaos
+from splitbrain.experiments.define.selection import Selection, selects
 from splitbrain.experiments.define.spec import overrides
 from splitbrain.experiments.define.spec.checks import check_file
 from splitbrain.experiments.define.spec.client_dirs import with_client_dirs
+from splitbrain.experiments.define.spec.command_line import designs_of, refusal
 from splitbrain.experiments.define.spec.document import Tree, text_of, tree_of
 from splitbrain.experiments.define.spec.fault_support import check_support
 from splitbrain.experiments.define.spec.file_model import MAX_MISTAKES, Unreadable
@@ -29,22 +30,22 @@ from splitbrain.experiments.define.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.define.spec.order import check_order_fabric
 from splitbrain.experiments.define.spec.points import (
     BUILT_IN,
-    FOLDED,
     MAX_UNFOLDED,
     Combination,
     Swept,
-    combinations,
     has_scenarios,
     variant_names,
 )
+from splitbrain.experiments.define.spec.points import with_overrides as with_overrides
 from splitbrain.experiments.define.spec.problem import Finding, InvalidFile, Problem, dotted_path, path_text
 from splitbrain.experiments.define.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.define.spec.real_checks import fabric_for
 from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in, resolve_paths
-from splitbrain.experiments.define.spec.short_forms import expanded, long_path
+from splitbrain.experiments.define.spec.short_forms import expanded
 from splitbrain.experiments.define.spec.stored_files import read_experiment, revision_warnings
+from splitbrain.experiments.define.spec.typing_slips import split_at_comma
 from splitbrain.experiments.define.spec.warning_checks import named_warnings, warnings_for_code
-from splitbrain.experiments.define.spec.warning_table import Named, Warn
+from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.measure import expect
 
 MAX_EXTENDED = 8  # the longest chain of `extends`
@@ -61,10 +62,9 @@ class Point(msgspec.Struct, frozen=True, kw_only=True):
     matrix: dict[str, Any]  # dotted path -> value as written
     params: dict[str, Any]  # every value that overrides the file's base
     file: Any  # the ExperimentFile with all overrides applied
-    overridden: tuple[str, ...] = ()  # the paths of command-line values that its variant or the matrix replaces
     scenario: ScenarioPlan | None = None
     swept: Swept = ()
-    set_by_scenario: tuple[str, ...] = ()  # those of `overridden` that only its scenario replaces
+    set_by_scenario: tuple[str, ...] = ()  # the paths of the command-line values that its scenario replaces
     likes: tuple[Like, ...] = ()  # the products that `file` has settings from
 
 
@@ -86,18 +86,12 @@ def load_spec(
 
     Args:
         sets: dotted path -> value as the file would write it, overriding the file.
-        chosen: the variants that are to run; `sets` override them too.
+        chosen: the variants that are to run; only they must differ, and have the settings of `sets`.
         fabric: where it will run, which determines the supported faults and some limits.
 
     Raises: InvalidFile with all errors and their lines.
     """
     return spec_of(read_extended(path), path, sets or {}, chosen=chosen, fabric=fabric)
-
-
-def with_overrides(tree: Tree, sets: Mapping[str, str]) -> Tree:
-    """A file's tree with the values of `--set`: dotted path -> value as the file would write it."""
-    tree = expanded(tree)  # a mapping from Python comes from no file
-    return reduce(overrides.merged, starmap(overrides.assigned, sets.items()), tree)
 
 
 def spec_of(
@@ -112,16 +106,15 @@ def spec_of(
     """Validate the tree of a file. Raises InvalidFile.
 
     Args:
-        sweep: points that multiply the file's designs as those of a matrix do, but apply before its variants.
+        sweep: points that multiply the file's designs as those of a matrix do. Their values apply as `sets` do.
     """
     sets = {dotted_path(setting): text for setting, text in sets.items()}
-    bases = {swept: with_overrides(tree, {**sets, **dict(swept)}) for swept in sweep}
-    tree = bases[sweep[0]]
+    written, tree = tree, with_overrides(tree, sets | dict(sweep[0]))
     number = tree.value.get(REVISION_KEY) if isinstance(tree.value, dict) else None
     if number is not None and (message := too_new(number.value)):
         raise InvalidFile([tree.problem((REVISION_KEY,), message)])
     try:
-        grid = grid_of(bases, sets, chosen, fabric)
+        grid = grid_of(written, sets, chosen, fabric, sweep=sweep)
         points, trees = _valid_points(tree, grid, path.parent, sets=sets, fabric=fabric)
     except InvalidFile as error:
         from splitbrain.experiments.define.spec.hints.trial import once_unfolded  # lazy: only for invalid files
@@ -132,7 +125,6 @@ def spec_of(
     warnings = [*revision_warnings(tree), *merges]
     narrowed = _within_scenarios(tree, points) if has_scenarios(tree) else points
     warnings += _oddities(points, narrowed, trees, fabric=fabric)
-    warnings += overridden_sets(sets, [point for point in points if selects(chosen, point.variant)])
     files, likes = [point.file for point in points], [point.likes for point in points]
     setups = misleading_setups(files, likes, is_whole=not chosen)
     warnings += [problem_at(trees[index], likes[index], *oddity) for index, oddity in setups]
@@ -166,7 +158,7 @@ def _oddities(
     first: dict[tuple[str, int, str], str | None] = {}
     for whole, point, tree in zip(points, narrowed, trees, strict=True):
         scenario = point.scenario.selector if point.scenario else None
-        for path, message, name in (*named_warnings(whole.file, point.variant, fabric), *_blanks(tree)):
+        for path, message, name in named_warnings(whole.file, point.variant, fabric):
             if path[:1] == ("expect",) and path[1:] and whole.file.expect[path[1]] not in point.file.expect:
                 continue
             if name == Warn.IDLE_SETTING.label and origin_of(path, point.likes):
@@ -179,15 +171,6 @@ def _oddities(
 def _of_code(points: Sequence[Point], trees: Sequence[Tree]) -> Iterator[Problem]:
     for point, tree in zip(points, trees, strict=True):
         yield from (tree.problem(*named) for named in Warn.OWN_CLASS.of(warnings_for_code(point.file)))
-
-
-def _blanks(tree: Tree) -> list[Named]:
-    """The warnings for keys without a value."""
-    if not tree.has_blanks():
-        return []
-    from splitbrain.experiments.define.spec.blank_keys import blank_warnings  # lazy: few files have any
-
-    return list(Warn.BLANK_KEY.of(blank_warnings(tree)))
 
 
 def _valid_points(
@@ -204,24 +187,15 @@ def _valid_points(
         # Overrides may add services, which need their folders too.
         file, errors = validated(with_client_dirs(point.tree, folder), (*sets, *point.matrix))
         if file is not None:
-            params = dict(sets) | point.params
-            given = {
-                path: assigned(path, text)
-                for path, text in {**sets, **dict(point.swept)}.items()
-                if path.split(".")[0] not in FOLDED
-            }
-            lost = tuple(path for path, over in given.items() if not overrides.survives(over, point.tree))
-            design = point.design or point.tree
             points.append(
                 Point(
                     variant=point.variant,
                     matrix=point.matrix,
-                    params=params,
+                    params={**point.given, **point.params},
                     file=file,
-                    overridden=lost,
                     scenario=point.scenario,
                     swept=point.swept,
-                    set_by_scenario=tuple(path for path in lost if overrides.survives(given[path], design)),
+                    set_by_scenario=tuple(_set_by_scenario(point, assigned)),
                     likes=resolved(point.tree.plain()).likes,
                 )
             )
@@ -239,6 +213,28 @@ def _valid_points(
     return points, trees
 
 
+def _set_by_scenario(point: Combination, assigned: Callable[[str, str], Tree]) -> Iterator[str]:
+    if point.design is None:
+        return
+    for path, text in point.given.items():
+        if is_under_chaos(path):  # the file's schedule is a scenario beside the others
+            continue
+        over = assigned(path, text)
+        if overrides.survives(over, point.design) and not overrides.survives(over, point.tree):
+            yield path
+
+
+def check_scenarios_keep_values(points: Sequence[Point]) -> None:
+    """Raise InvalidFile if the scenarios replace a value of the command line in all these points.
+
+    It is no part of `spec_of`, since searches leave the scenarios out.
+    """
+    for path, text in {path: point.params[path] for point in points for path in point.set_by_scenario}.items():
+        if all(path in point.set_by_scenario for point in points if path in point.params):
+            message = "no run would get this value: the scenarios set it; leave it out, or them with scenarios=null"
+            raise InvalidFile([refusal(path, text, message)])
+
+
 def _lacking_scenarios(tree: Tree, file: ExperimentFile) -> Iterator[Problem]:
     """Errors for expectations that name a scenario in a file without that key."""
     if overrides.SCENARIOS in tree.keys:
@@ -249,35 +245,17 @@ def _lacking_scenarios(tree: Tree, file: ExperimentFile) -> Iterator[Problem]:
 
 
 def grid_of(
-    bases: Mapping[Swept, Tree], sets: Mapping[str, str], chosen: Selection, fabric: str
+    written: Tree, sets: Mapping[str, str], chosen: Selection, fabric: str, *, sweep: Sequence[Swept] = ((),)
 ) -> Iterator[Combination]:
-    """Each variant at each point of the sweep and the matrix, under each scenario. Raises InvalidFile.
-
-    Args:
-        bases: the file's tree at each point of the sweep; without one, at the point ().
-    """
-    tree = next(iter(bases.values()))
-    designs = (
-        _at_sweep_point(set_again(each, {**sets, **dict(swept)}) if each.variant in selected(chosen) else each, swept)
-        for swept, base in bases.items()
-        for each in combinations(base)
-    )
+    """Each variant at each point of the sweep and the matrix, under each scenario. Raises InvalidFile."""
+    tree = with_overrides(written, {**sets, **dict(sweep[0])})
+    designs = list(designs_of(written, sets, chosen, sweep))
     if not has_scenarios(tree):
-        return designs
+        return iter(designs)
     from splitbrain.experiments.define.spec.scenarios.grid import under_scenarios  # lazy: only with scenarios
 
     validated = _validator(variant_names(tree), fabric)
-    listed = list(designs)
-    return under_scenarios(tree, listed, fabric, lambda each: validated(each, (*sets, *listed[0].matrix))[1])
-
-
-def _at_sweep_point(design: Combination, swept: Swept) -> Combination:
-    return design._replace(matrix=_values_at(swept) | design.matrix, params=dict(swept) | design.params, swept=swept)
-
-
-def _values_at(swept: Swept) -> dict[str, Any]:
-    """A sweep's values as a matrix would have them."""
-    return {path: overrides.value_of(path, text).plain() for path, text in swept}
+    return under_scenarios(tree, designs, fabric, lambda each: validated(each, (*sets, *designs[0].matrix))[1])
 
 
 def _explained(errors: Iterable[Problem], merges: Sequence[Problem]) -> Iterator[Problem]:
@@ -323,6 +301,15 @@ def validate(
     return file, _problems(tree, [(mistake.path, mistake.message) for mistake in mistakes])
 
 
+def _split_values(tree: Tree, mistakes: Sequence[Mistake]) -> list[Finding]:
+    """An error for each invalid value that is only a part of what was typed. Other errors may follow from those."""
+    paths: dict[str, tuple[str | int, ...]] = {}
+    for mistake in mistakes:
+        if typed := tree.at(mistake.path).as_typed:
+            paths.setdefault(typed, mistake.path)
+    return [(path, split_at_comma(typed)) for typed, path in paths.items()]
+
+
 def _validator(
     variants: tuple[str, ...], fabric: str
 ) -> Callable[[Tree, Sequence[str]], tuple[ExperimentFile | None, list[Problem]]]:
@@ -330,7 +317,10 @@ def _validator(
     hinted: dict[tuple[Problem, ...], list[Problem]] = {}
 
     def validated(tree: Tree, overridden: Sequence[str]) -> tuple[ExperimentFile | None, list[Problem]]:
-        file, errors = validate(tree, variants, fabric)
+        file, mistakes = _read(tree, variants, fabric)
+        if split := _split_values(tree, mistakes):
+            return None, _problems(tree, split)
+        errors = _problems(tree, [(mistake.path, mistake.message) for mistake in mistakes])
         if errors and tuple(errors) not in hinted and len(hinted) < MAX_HINTED:
             from splitbrain.experiments.define.spec.hints.trial import with_hints  # lazy: only for invalid files
 
@@ -358,6 +348,10 @@ def _read(tree: Tree, variants: tuple[str, ...], fabric: str) -> tuple[Experimen
         from splitbrain.experiments.define.spec.blank_keys import blank_errors  # lazy: few files have any
 
         errors = list(islice(blank_errors(tree), MAX_PROBLEMS))
+    if not errors and (file.expect or file.claim or file.size or file.hunt.sometimes):
+        from splitbrain.experiments.define.spec.units import unfitting_units  # lazy: only with limits
+
+        errors = [(path, message) for path, message in unfitting_units(file) if not tree.at(path).is_stored]
     fabric = fabric if errors else fabric_for(file, fabric)
     errors = errors or list(check_order_fabric(file, fabric))
     errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
@@ -408,45 +402,6 @@ def source_of(path: Path) -> bytes:
     from splitbrain.experiments.define.spec.schedule_files import with_schedules  # lazy: few files name one
 
     return with_schedules(text_of(path), path.parent).encode()
-
-
-def set_again(place: Combination, sets: Mapping[str, str]) -> Combination:
-    """Reapply the command-line overrides that the variant has overridden."""
-    variant_paths = [path for path in place.params if path not in place.matrix]
-    for path, text in sets.items():
-        if any(_overlap(path, own) for own in variant_paths):
-            tree = overrides.merged(place.tree, overrides.assigned(path, text))
-            place = place._replace(tree=tree, params=place.params | {path: text})
-    return place
-
-
-def overridden_sets(sets: Mapping[str, str], points: list[Point]) -> Iterator[Problem]:
-    """Warnings for command-line values that every variant, or the matrix, overrides."""
-    for path, text in sets.items():
-        if points and all(path in point.overridden for point in points):
-            option = f"{overrides.COMMAND_LINE} {path}={text}"
-            yield Problem(option, 0, path, f"this has no effect: {why_overridden(path, points)}", Warn.OVERRIDE.label)
-
-
-def why_overridden(path: str, points: Sequence[Point]) -> str:
-    """What replaces a command-line value at these points, and how to set it there."""
-    points = [point for point in points if path not in point.set_by_scenario]
-    if not points:
-        return "the scenarios set it themselves"
-    swept = _values_at(points[0].swept).items()
-    if any(_overlap(path, axis) for axis, value in points[0].matrix.items() if (axis, value) not in swept):
-        return "the file's matrix sets it again; change the matrix instead"
-    names = list(dict.fromkeys(point.variant for point in points if point.variant))
-    if not names:
-        return "a later value on the command line replaces it"
-    which = f"variant {names[0]} replaces" if len(names) == 1 else f"the variants {', '.join(names)} replace"
-    return f"{which} it; to change one variant, write variants.NAME.{path}"
-
-
-def _overlap(path: str, other: str) -> bool:
-    """Whether two dotted paths are equal, or one lies inside the other."""
-    path, other = long_path(path), long_path(other)
-    return f"{path}.".startswith(f"{other}.") or f"{other}.".startswith(f"{path}.")
 
 
 def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:

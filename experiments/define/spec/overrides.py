@@ -7,10 +7,11 @@ null removes an entry from a mapping of names, such as a region, or an inherited
 
 import math
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Any, TypeAlias
 
 from splitbrain.experiments.define.spec.distributions import form_of
-from splitbrain.experiments.define.spec.document import MAX_DEPTH, Mark, Tree, composed, items_as_written, parse
+from splitbrain.experiments.define.spec.document import BLANK, MAX_DEPTH, Mark, Tree, composed, items_as_written, parse
 from splitbrain.experiments.define.spec.problem import InvalidFile, Path, Problem, dotted_path, path_text
 from splitbrain.experiments.define.spec.quantities import share
 from splitbrain.experiments.define.spec.short_forms import REPLACE as REPLACE
@@ -91,11 +92,11 @@ def _is_removal(over: Tree, path: Keys) -> bool:
 
 
 def _merged_mappings(base: Tree, over: Tree, path: Keys) -> Tree:
-    value, keys, removed = dict(_children(base)), dict(base.keys), []
-    for key, tree in _children(over).items():
-        if EITHER.get(key) not in _children(over):
+    value, keys, removed = dict(children(base)), dict(base.keys), []
+    for key, tree in children(over).items():
+        if EITHER.get(key) not in children(over):
             value.pop(EITHER.get(key, ""), None)
-        if tree.value is None and _has_entries(path):
+        if tree.value is None and not tree.is_forgotten and _has_entries(path):
             value.pop(key, None)
             removed.append(key)
         elif key in base.keys and _is_removal(tree, (*path, key)):  # also if it was removed before
@@ -139,7 +140,7 @@ def _leftovers(over: Tree, result: Tree, path: Keys) -> tuple[Mark, str] | None:
     """A warning if a layout or a distribution that reads as complete has kept entries of the one before."""
     if path[-1] not in LAYOUTS and not _has_percentiles(path, over) and (path[-1] not in SHARES or _adds_up(result)):
         return None
-    kept = [key for key, tree in _children(result).items() if key not in _children(over) and tree.value != 0]
+    kept = [key for key, tree in children(result).items() if key not in children(over) and tree.value != 0]
     if not kept:
         return None
     names = ", ".join(kept[:NAMES_SHOWN]) + (", ..." if len(kept) > NAMES_SHOWN else "")
@@ -152,7 +153,7 @@ def merge_warnings(tree: Tree, path: Path = ()) -> Iterator[Problem]:
     if tree.warning is not None:
         mark, message = tree.warning
         yield Problem(mark.file, mark.line, path_text(path), message, Warn.OVERRIDE.label)
-    for key, inner in _children(tree).items():
+    for key, inner in children(tree).items():
         if isinstance(inner.value, dict | list):
             yield from merge_warnings(inner, (*path, int(key) if isinstance(tree.value, list) else key))
 
@@ -161,8 +162,8 @@ def _replaces(path: Keys, base: Tree, over: Tree) -> bool:
     """Whether a key's mapping replaces the one before, because the two would make no sense together."""
     key = path[-1] if path else ""
     if key in CHOICES:
-        named = _children(over).keys() - BESIDE
-        return bool(named) and named.isdisjoint(_children(base))
+        named = children(over).keys() - BESIDE
+        return bool(named) and named.isdisjoint(children(base))
     if key in TIMES:
         return form_of(over.plain()) not in (None, form_of(base.plain()))
     return key in WHOLE and _adds_up(over)
@@ -170,7 +171,7 @@ def _replaces(path: Keys, base: Tree, over: Tree) -> bool:
 
 def _adds_up(shares: Tree) -> bool:
     try:
-        return math.isclose(sum(share(part.value) for part in _children(shares).values()), 1)
+        return math.isclose(sum(share(part.value) for part in children(shares).values()), 1)
     except ValueError:
         return False
 
@@ -183,13 +184,23 @@ def _are_indexes(items: list[Tree], over: dict[str, Tree]) -> bool:
 def survives(over: Tree, result: Tree) -> bool:
     """Whether some value of an override is in a tree into which it, and perhaps later overrides, were merged."""
     over = replacement(over) or over
-    given, found = _children(over), _children(result)
+    given, found = children(over), children(result)
     if given:
         return any(survives(inner, found[key]) if key in found else inner.value is None for key, inner in given.items())
-    return isinstance(result.value, dict) if over.value == {} else over.value == result.value
+    if isinstance(result.value, dict) and not isinstance(over.value, list):
+        return over.value == {} or over.value in list(result.value)  # a name, such as raft, may have got settings
+    return over.value == result.value
 
 
-def _children(tree: Tree) -> dict[str, Tree]:
+def value_at(tree: Tree, path: str) -> Tree:
+    """The value at a dotted path, or NOTHING."""
+    for key in path.split("."):
+        tree = children(tree).get(key, NOTHING)
+    return tree
+
+
+def children(tree: Tree) -> dict[str, Tree]:
+    """The values of a mapping or a list, by the keys that a dotted path has for them."""
     if isinstance(tree.value, list):
         return {str(index): item for index, item in enumerate(items_as_written(tree))}
     return tree.value if isinstance(tree.value, dict) else {}
@@ -231,9 +242,14 @@ def assigned(path: str, text: str) -> Tree:
     return expanded(at_path(composed(path), value, value.mark), is_override=True)
 
 
+def option_of(path: str, text: str) -> str:
+    """The place of a command-line value, as errors name it."""
+    return f"{COMMAND_LINE} {path}={text}"
+
+
 def value_of(path: str, text: str) -> Tree:
     """The value alone of `--set path=text`. Raises InvalidFile."""
-    where = f"{COMMAND_LINE} {path}={text}"
+    where = option_of(path, text)
     path = composed(path)
     if not is_path(path):
         raise InvalidFile([Problem(where, 0, path, "a path is keys joined by dots, such as system.raft.heartbeat")])
@@ -244,6 +260,8 @@ def value_of(path: str, text: str) -> Tree:
     except InvalidFile as error:
         raise InvalidFile(Problem(where, 0, path, problem.message) for problem in error.problems) from error
     assert isinstance(value, dict)
+    if value["value"].is_blank:
+        raise InvalidFile([Problem(where, 0, path, BLANK)])
     return _marked(value["value"], Mark(where, 0))
 
 
@@ -253,4 +271,6 @@ def _marked(tree: Tree, mark: Mark) -> Tree:
     if isinstance(value, dict):
         value = {key: _marked(inner, mark) for key, inner in value.items()}
         return Tree(mark, value, dict.fromkeys(value, mark))
-    return Tree(mark, [_marked(inner, mark) for inner in value] if isinstance(value, list) else value)
+    if isinstance(value, list):
+        return Tree(mark, [_marked(inner, mark) for inner in value])
+    return replace(tree, mark=mark)

@@ -188,11 +188,10 @@ def _number_hint(text: Any) -> str:
     """A hint for a range in place of a number, or for a comma in one: 31,5ms, or 1,000/s."""
     if isinstance(text, str) and re.search(r"[\w%]\.\.\d", text):
         return "; this key takes one value, not a range"
-    match = re.search(r"(?<![\d,.])(\d+),(\d+)(?![\d,.])", text) if isinstance(text, str) else None
-    if match is None:
-        return ""
-    point = "; write decimals with a point: " + text.replace(match[0], f"{match[1]}.{match[2]}")
-    return f"{point}, or {text.replace(match[0], match[1] + match[2])}" if len(match[2]) == 3 else point
+    from splitbrain.experiments.text.commas import comma_advice  # lazy: only for errors
+
+    advice = comma_advice(text) if isinstance(text, str) else ""
+    return advice and f"; {advice}"
 
 
 def _is_number(value: Any) -> bool:

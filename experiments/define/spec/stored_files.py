@@ -1,11 +1,13 @@
 """Reads the experiment files that splitbrain stored: findings, plays, and the copies that runs and sweeps keep.
 
-They stay valid whatever they say of removed settings, and run with today's emulator.
+They stay valid despite removed settings, blank keys and counts that are compared with shares, and run with today's
+emulator.
 """
 
 import os
 import re
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -44,10 +46,20 @@ def read_experiment(path: Path) -> Tree:
 
     if (valid := without_removed_values(tree, path.parent)) != tree:
         tree, revision = valid, min(revision, WITH_REMOVED_VALUES)
+    if revision < REVISION or SWEEP_FILE.fullmatch(path.name):  # a sweep's copy does not tell its revision
+        tree = _as_stored(tree)
     if revision == REVISION:
         return tree
     whole_file = Mark(str(path), 0)
     return overrides.merged(tree, overrides.at_path(REVISION_KEY, Tree(whole_file, revision), whole_file))
+
+
+def _as_stored(tree: Tree) -> Tree:
+    if isinstance(tree.value, dict):
+        return replace(tree, value={key: _as_stored(inner) for key, inner in tree.value.items()})
+    if isinstance(tree.value, list):
+        return replace(tree, value=[_as_stored(item) for item in tree.value])
+    return replace(tree, is_stored=True)
 
 
 def revision_warnings(tree: Tree) -> list[Problem]:

@@ -127,8 +127,9 @@ class ArithmeticReader(Generic[T]):
 
     def _fix_hint(self, text: str, at: int) -> str:
         """A hint on how to fix a line that can't be read from here on."""
-        comma = re.compile(r"(\d+),(\d+)").search(text, max(0, text.rfind(" ", 0, at)))
-        if comma and comma.start(2) - 1 == at:
-            whole = f", or {comma[1]}{comma[2]}" if len(comma[2]) == 3 else ""
-            return f"write decimals with a point: {comma[1]}.{comma[2]}{whole}"
+        from splitbrain.experiments.text.commas import comma_advice  # lazy: only for errors
+
+        for number in re.finditer(r"\d[\d.,]*\d", text):
+            if number.start() < at < number.end() and (advice := comma_advice(number[0])):
+                return advice
         return f"such as: {self.example}"

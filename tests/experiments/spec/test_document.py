@@ -117,7 +117,7 @@ def test_byte_order_marks_and_the_line_ends_of_other_systems_change_nothing(tmp_
         ("a: [1, 2\nb: 3\n", 2, "a[2]", "this is not valid YAML"),
         ("a: 1\n\tb: 2\n", 2, "a", "this is not valid YAML"),
         ("a: 'open\n", 2, "a", "this is not valid YAML"),
-        ("a: {b: 1,\n  c: 31,5ms}\n", 2, "a.5ms", "31,5ms is two entries for YAML; write decimals with a point: 31.5"),
+        ("a: {b: 1,\n  c: 31,5ms}\n", 2, "a.c", "each comma of 31,5ms; write decimals with a point: 31.5"),
         ("```yaml\na: 1\n```\n", 1, "", "leave these lines out"),
         ("a: 1\nb: \x00\n", 2, "", "the character '\\x00' is not allowed in YAML"),
         ("%YAML 3.0\n---\na: 1\n", 1, "", "this is not valid YAML"),

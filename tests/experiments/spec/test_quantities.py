@@ -146,7 +146,7 @@ def test_whatever_stands_there_is_read_or_refused_with_a_sentence(value: Any, re
         (quantities.bandwidth_bytes_s, "0MB/s", "must be above 0"),
         (quantities.duration_ns, "31,5ms", "write decimals with a point: 31.5ms"),
         (quantities.duration_range_ns, "1,5s..2s", "write decimals with a point: 1.5s"),
-        (quantities.rate_s, "1,000/s", "write decimals with a point: 1.000/s, or 1000/s"),
+        (quantities.rate_s, "1,000/s", "without a comma: 1000/s, or decimals with a point: 1.000/s"),
         (quantities.share, "49,5%", "write decimals with a point: 49.5%"),
         (quantities.size_bytes, "1,5MB", "write decimals with a point: 1.5MB"),
         (quantities.bandwidth_bytes_s, "1,5MB/s", "write decimals with a point: 1.5MB/s"),

@@ -1,11 +1,12 @@
-"""A count that is compared with a share gets a warning."""
+"""A count that is compared with a share is an error."""
 
 from pathlib import Path
 
 import pytest
-from support.command import ROOT, splitbrain, write
+from support.command import splitbrain, write
 
 from splitbrain.experiments.define.spec.load import load_spec
+from splitbrain.experiments.define.spec.problem import InvalidFile
 
 FILE = """name: small
 cluster: {nodes: 3}
@@ -15,13 +16,19 @@ duration: 1s
 """
 
 
-def warnings(folder: Path, more: str) -> list[tuple[int, str]]:
-    found = load_spec(write(folder, FILE + more)).warnings
-    return [(one.line, one.path) for one in found if "is a count" in one.message]
+def lines_refused(folder: Path, more: str) -> list[int]:
+    try:
+        load_spec(write(folder, FILE + more))
+    except InvalidFile as error:
+        problems = error.problems
+    else:
+        problems = ()
+    assert all("is a count" in problem.message for problem in problems)
+    return [problem.line for problem in problems]
 
 
 @pytest.mark.parametrize(
-    ("line", "warned"),
+    ("line", "is_refused"),
     [
         ("failed <= 5%", True),
         ("5% >= failed[op=read]", True),
@@ -44,8 +51,8 @@ def warnings(folder: Path, more: str) -> list[tuple[int, str]]:
         ("latency_p50_ms <= 90% * latency_max_ms", False),
     ],
 )
-def test_an_expectation(tmp_path: Path, line: str, warned: bool) -> None:
-    assert [number for number, _ in warnings(tmp_path, f'expect:\n  - "{line}"\n')] == [7] * warned
+def test_an_expectation(tmp_path: Path, line: str, is_refused: bool) -> None:
+    assert lines_refused(tmp_path, f'expect:\n  - "{line}"\n') == [7] * is_refused
 
 
 @pytest.mark.parametrize(
@@ -55,21 +62,15 @@ def test_an_expectation(tmp_path: Path, line: str, warned: bool) -> None:
         "check: [linearizable]\nclaim: [{id: C1, says: few fail, metric: failed, figure: 5%, verdict: holds}]",
         "check: [linearizable]\nclaim: [{id: C1, says: few fail, metric: failed, at_most: 5%}]",
         "check: [linearizable]\nsize: {given: {part: 5%}, sums: {lost: {sum: part, says: 5%, measured: failed}}}",
+        "check: [linearizable]\nhunt: {sometimes: [failed > 5%]}",
     ],
 )
 def test_a_line_of_a_group_a_claim_and_a_sum(tmp_path: Path, more: str) -> None:
-    assert [number for number, _ in warnings(tmp_path, more)] == [7]
+    assert lines_refused(tmp_path, more) == [7]
 
 
 @pytest.mark.parametrize("command", ["validate", "run"])
-def test_the_command_warns_and_goes_on(tmp_path: Path, command: str) -> None:
+def test_the_command_refuses_the_file(tmp_path: Path, command: str) -> None:
     said = splitbrain(command, write(tmp_path, FILE + "expect: [rejected <= 5%]"), store=tmp_path / "runs")
-    assert said.code == 0
+    assert said.code == 2
     assert "small.yaml:6: expect[0]: rejected is a count, so 5% is just the number 0.05" in said.out + said.err
-
-
-@pytest.mark.long
-def test_no_file_of_the_catalogue_is_warned_of() -> None:
-    specs = [load_spec(path) for path in (ROOT / "experiments" / "catalog").glob("*.yaml")]
-    assert specs
-    assert [one for spec in specs for one in spec.warnings if "is a count" in one.message] == []

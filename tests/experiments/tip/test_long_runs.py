@@ -148,13 +148,12 @@ def test_a_large_workload_does_not_hide_a_small_one_that_gets_no_answers():
 
 
 @pytest.mark.long
-def test_a_setting_that_the_variant_overrides_is_reported_and_stays_out_of_the_follow_up_run(tmp_path):
+def test_a_setting_wins_over_the_variant_also_in_the_follow_up_run(tmp_path):
     workload = calls(14, "timeout: 1s, retry: {attempts: 3, after: 900ms}")
     text = SHOP.format(workload=f"{{calls: {workload}}}", duration_s=8, factor=8)
-    path = write(tmp_path, text + "variants: {few: {services.shop.api.workers: 2}}\n", "shop.yaml")
-    options = ("--seeds", 1, "--trigger", "chaos.0.for=1800ms..2s", "--set", "services.shop.api.workers=9")
+    path = write(tmp_path, text + "variants: {many: {services.shop.api.workers: 9}}\n", "shop.yaml")
+    options = ("--seeds", 1, "--trigger", "chaos.0.for=1800ms..2s", "--set", "services.shop.api.workers=2")
     said = splitbrain("tip", path, *options, store=tmp_path / "runs")
-    assert "--set services.shop.api.workers=9 has no effect" in said.err
     (look,) = (line for line in said.out.splitlines() if line.startswith("look:"))
     assert "workers=2" in look
     assert "workers=9" not in look

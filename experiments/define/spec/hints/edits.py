@@ -9,7 +9,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.models.latency import zones_among
 from splitbrain.experiments.define.spec.document import scalar
 from splitbrain.experiments.define.spec.hints.steps import NAMING, fault_meant, rewritten
-from splitbrain.experiments.define.spec.hints.values import spellings
+from splitbrain.experiments.define.spec.hints.values import spellings, unit_in
 from splitbrain.experiments.define.spec.kinds import Kind, Mistake
 from splitbrain.experiments.define.spec.messages import SYNONYMS
 from splitbrain.experiments.define.spec.parts import CLOUD_PROFILE
@@ -128,7 +128,7 @@ def _renamed(mistake: Mistake, value: Any) -> Iterator[Edit]:
                 yield Edit(path, (*path[:-1], name), meant[0])
     for name, kind in known.items():
         if parts > set(parts_of(name)) or (parts.intersection(parts_of(name)) and value in _words(kind)):
-            values = spellings(value, key) if parts & {"ms", "s"} else [value]
+            values = spellings(value, key) if unit_in(key) else [value]
             yield from (Edit(path, (*path[:-1], name), each) for each in values)
 
 

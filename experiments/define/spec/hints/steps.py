@@ -6,7 +6,7 @@ from typing import Any
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.define.spec.file_model import Field, fields_of
 from splitbrain.experiments.define.spec.hints.samples import keys_of_fault, sample_step
-from splitbrain.experiments.define.spec.hints.values import flow, spellings
+from splitbrain.experiments.define.spec.hints.values import flow, spellings, unit_in
 from splitbrain.experiments.define.spec.kinds import Mistake
 from splitbrain.experiments.define.spec.messages import HEALING, STEP_SYNONYMS
 from splitbrain.experiments.define.spec.schedule import BLOCKS, step_model
@@ -84,7 +84,7 @@ def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, 
     for key, value in rest.items():
         name = _step_key(key, rest, own)
         if name in own and name not in step:
-            step[name] = next(iter(_accepted(own[name], value, name)), value)
+            step[name] = next(iter(_accepted(own[name], value, key)), value)
         elif key == "jitter" and "every" in rest:
             step[key] = value
         else:
@@ -243,7 +243,7 @@ def _setting(fault: str, key: str, value: Any, taken: dict[str, Any]) -> dict[st
 def _accepted(field: Field, value: Any, key: str) -> list[Any]:
     """The spellings of a value that a key accepts."""
     accepted = []
-    for spelling in (*spellings(value, key), *spellings(value, field.name)):
+    for spelling in (*spellings(value, key), *spellings(value, key if unit_in(key) else field.name)):
         mistakes: list[Mistake] = []
         field.kind.read(spelling, (), mistakes)
         if not mistakes:

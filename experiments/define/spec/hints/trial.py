@@ -22,6 +22,7 @@ from splitbrain.experiments.define.spec.hints.edits import (
     step_of,
     value_at,
 )
+from splitbrain.experiments.define.spec.hints.kept_values import keeps_values
 from splitbrain.experiments.define.spec.hints.values import flow
 from splitbrain.experiments.define.spec.kinds import Mistake
 from splitbrain.experiments.define.spec.messages import SKIPPED_SYNCS, UNFOLDED
@@ -132,6 +133,8 @@ def corrected(file: File, mistakes_of: MistakesOf) -> tuple[File, list[Correctio
         # If no edit is accepted, the key is renamed all the same, so that the errors in its value show.
         last = renaming(mistake, file)
         for edit in filter(None, (*edits_for(mistake, file), last)):
+            if not keeps_values(edit, value_at(file, edit.old)):
+                continue
             with suppress(InvalidFile):  # an edit may nest too deep, or name a schedule that is missing
                 changed = _applied(edit, file)
                 if changed is None or changed == file or _opens_files(edit, file, changed):

@@ -22,14 +22,32 @@ _UNITS = {
     r"^(\d+)(?:-|\.\.)(\d+)(m?s)$": r"\1\3..\2\3",
     r"(?<=s) ?- ?(?=\d)": "..",
 }
+_UNITS_OF_KEYS = {
+    "ns": "ns nanos nanoseconds",
+    "us": "us usec micros microseconds",
+    "ms": "ms msec millis milliseconds",
+    "s": "s sec secs seconds",
+    "min": "mins minutes",
+    "h": "h hours",
+    "/min": "minute",
+    "/h": "hour",
+}
+
+
+def unit_in(key: str) -> str:
+    """The unit that ends a key, as in `timeout_ms`; else empty."""
+    *stem, last = parts_of(key) or [""]
+    if last == "min" and "_".join(stem) in IN_SECONDS:  # after other words it is a minimum
+        return last
+    return next((unit for unit, words in _UNITS_OF_KEYS.items() if stem and last in words.split()), "")
 
 
 def spellings(value: Any, key: str = "") -> Iterator[Any]:
     """A value, and then what it may have meant under a key that refuses it."""
     yield value
     if type(value) in (int, float):
-        if unit := re.search(r"_(ms|s)$", key):
-            yield f"{value}{unit[1]}"
+        if unit := unit_in(key):
+            yield f"{value}{unit}"
             return
         if key in IN_SECONDS:
             yield f"{value}s"
@@ -37,7 +55,7 @@ def spellings(value: Any, key: str = "") -> Iterator[Any]:
             yield f"{value}ms"
         yield f"{value}/s"
         is_fraction = isinstance(value, float) and 0 <= value <= 1
-        yield f"{value * 100:g}%" if is_fraction and "percent" not in key else f"{value}%"
+        yield f"{value * 100:.12g}%" if is_fraction and "percent" not in key else f"{value}%"
     elif isinstance(value, str) and re.match(r"\+?\d", value):
         yield from (scalar(re.sub(old, new, value)) for old, new in _UNITS.items() if re.search(old, value))
         if times := re.fullmatch(r"(\d+m?s)\.\.(\d+m?s)", value):

@@ -166,5 +166,6 @@ def _without_schedule_axes(combination: Combination) -> Combination:
     return combination._replace(
         matrix={path: value for path, value in combination.matrix.items() if path not in axes},
         params={path: value for path, value in combination.params.items() if path not in axes},
+        given={path: text for path, text in combination.given.items() if path not in axes},
         swept=tuple((path, text) for path, text in combination.swept if path not in axes),
     )

@@ -37,7 +37,7 @@ def current_runs(tree: Tree, path: Path, store: Path, experiment: str, variants:
     Raises: InvalidFile; StoreError if the store can't be read.
     """
 
-    points = _usual([point for point in grid_of({(): tree}, {}, None, "sim") if point.variant in variants])
+    points = _usual([point for point in grid_of(tree, {}, None, "sim") if point.variant in variants])
     scenarios = {point.scenario.name for point in points if point.scenario}
 
     @cache

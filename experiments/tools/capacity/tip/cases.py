@@ -10,9 +10,11 @@ from splitbrain.experiments.define.plan import Plan, encode, matrix_label
 from splitbrain.experiments.define.plan.abilities import require
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import overrides
+from splitbrain.experiments.define.spec.command_line import check_values
 from splitbrain.experiments.define.spec.document import Tree
 from splitbrain.experiments.define.spec.load import spec_of
-from splitbrain.experiments.define.spec.points import Combination, combinations
+from splitbrain.experiments.define.spec.points import Combination, combinations, with_overrides
+from splitbrain.experiments.define.spec.short_forms import long_path
 
 JUDGED = ("check", "expect", "claim", "hunt", "repeat")  # keys that don't affect a run's behaviour
 AS_IT_IS = "as the file has it"
@@ -26,28 +28,35 @@ class Case(NamedTuple):
     changes: dict[str, Any]  # dotted path -> value as written; {}: none
     is_single: bool  # whether it is one change away from the first case
     tree: Tree  # the experiment file with the changes applied
+    given: Mapping[str, str] = {}  # the values of the command line that it has
 
 
-def cases_of(tree: Tree, path: Path, sets: Mapping[str, str], *, combined: bool = False) -> list[Case]:
+def cases_of(
+    tree: Tree, path: Path, trigger: Mapping[str, str], *, sets: Mapping[str, str] = {}, combined: bool = False
+) -> list[Case]:
     """List the cases: the unchanged file (or its first variant), each other variant, and each matrix value alone.
 
     A value that the file already has gives no extra case.
 
     Args:
         path: the file's path.
-        sets: dotted path -> value; overrides that apply to all cases.
+        trigger: the trigger's path, with a size at which the cases are compared.
+        sets: dotted path -> value; the overrides of the command line.
         combined: take every variant at every point of the matrix, as `splitbrain run` does.
 
     Raises: InvalidFile.
     """
-    tree = overrides.without(tree, JUDGED)
+    points = list(combinations(tree, sets))
+    check_values(points, sets)
     cases: list[Case] = []
     seen_plans = set[bytes]()
     first = None
-    for point in combinations(tree) if combined else _one_by_one(tree):
+    for point in points if combined else _one_by_one(tree, sets):
         first = first or point
-        case = Case(_name(point), point.variant, point.params, not combined or _changes(first, point) == 1, point.tree)
-        plan = encode(msgspec.structs.replace(plan_of(case, path, sets), params={}))
+        is_single = not combined or _changes(first, point) == 1
+        unjudged = overrides.without(point.tree, JUDGED)
+        case = Case(_name(point), point.variant, point.params, is_single, unjudged, point.given)
+        plan = encode(msgspec.structs.replace(plan_of(case, path, trigger), params={}))
         if plan not in seen_plans:
             seen_plans.add(plan)
             cases.append(case)
@@ -61,17 +70,15 @@ def plan_of(case: Case, path: Path, sets: Mapping[str, str]) -> Plan:
     return plan
 
 
-def _one_by_one(tree: Tree) -> Iterator[Combination]:
-    variants = list(combinations(overrides.without(tree, ("matrix",))))
+def _one_by_one(tree: Tree, sets: Mapping[str, str]) -> Iterator[Combination]:
+    outside_matrix = {path: text for path, text in sets.items() if path.partition(".")[0] != "matrix"}
+    variants = list(combinations(overrides.without(tree, ("matrix",)), outside_matrix))
     yield from variants
     base = variants[0].tree
-    assert isinstance(tree.value, dict)
     assert isinstance(base.value, dict)
-    matrix = tree.value.get("matrix")
-    if matrix is None or matrix.value is None:
-        return
-    axes = [{key: values} for key, values in matrix.value.items()] if isinstance(matrix.value, dict) else [matrix.value]
-    for axis in axes:
+    matrix = overrides.value_at(with_overrides(tree, sets), "matrix")
+    set_paths = set(map(long_path, sets))
+    for axis in ({path: values} for path, values in overrides.children(matrix).items() if path not in set_paths):
         single_axis = Tree(matrix.mark, axis, matrix.keys)
         yield from combinations(
             Tree(base.mark, base.value | {"matrix": single_axis}, base.keys | {"matrix": matrix.mark})

@@ -235,9 +235,9 @@ def tipping_of(
 
     Raises: InvalidFile, BadRequest, StoreError.
     """
-    tree = with_overrides(read_extended(path), sets)
-    varied = trigger_of(tree, trigger)
-    cases = cases_of(tree, path, {varied.path: varied.sizes[-1]}, combined=combined)
+    tree = read_extended(path)
+    varied = trigger_of(with_overrides(tree, sets), trigger)
+    cases = cases_of(tree, path, {varied.path: varied.sizes[-1]}, sets=sets, combined=combined)
     plan, *others = (plan_of(case, path, {}) for case in cases)
     probes = Probes(store, plan.experiment, told, inputs_of_plans([plan, *others], path.parent, store))
     return TippingSearch(path, cases, varied, range(plan.seed, plan.seed + seeds), probes)

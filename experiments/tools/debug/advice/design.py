@@ -12,6 +12,7 @@ import msgspec
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.all_settings import with_all_settings
+from splitbrain.experiments.define.plan.plan_trees import sets_of_plan
 from splitbrain.experiments.define.plan.scenarios import design_point, scenario_of
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.plan.user_files import user_files
@@ -104,7 +105,8 @@ class Design:
             return {}
         if not any(KEY in row.tree.keys for row in rows_of(tree)):
             return {}
-        trees = (overrides.merged(combination.tree, ANY_DURATION) for combination in combinations(tree))
+        designs = combinations(self.tree, self.sets, self.plan.variant)
+        trees = (overrides.merged(combination.tree, ANY_DURATION) for combination in designs)
         files = [file_model().model_validate(design_tree.plain()) for design_tree in trees]
         wait_ns = times_of(files).wait
         return {f"{overrides.SCENARIOS}.{WAIT}": duration_text(wait_ns)}
@@ -151,6 +153,8 @@ def design_in(path: Path, plan: Plan, sets: Mapping[str, str] | None = None) -> 
         sets: the `--set` values that made the plan. None if the file is a stored run's copy: then the plan's `params`
             have them.
     """
+    if sets is not None:  # without those that only other variants got
+        sets = {setting: text for setting, text in sets.items() if setting in plan.params}
     # The working folder comes last, since it may have other code under the same name.
     folders = [path.parent] if sets is not None else [*_folders_of_code(plan), Path()]
     for folder in folders:
@@ -168,13 +172,8 @@ def _folders_of_code(plan: Plan) -> Sequence[Path]:
 
 
 def _sets_of(plan: Plan, tree: Tree) -> dict[str, str]:
-    """The `--set` values that made a plan: those of its `params` that come from neither its variant nor the matrix."""
-    texts = {path: text for path, text in plan.params.items() if isinstance(text, str) and path not in plan.matrix}
-    sets_on_variants = {path: text for path, text in texts.items() if path.partition(".")[0] == overrides.VARIANTS}
-    for combination in combinations(with_overrides(tree, sets_on_variants)):
-        if combination.variant == plan.variant:
-            return {path: text for path, text in texts.items() if combination.params.get(path) != text}
-    return texts
+    """The `--set` values that made a plan."""
+    return {path: text for path, text in sets_of_plan(tree, plan).items() if path not in plan.matrix}
 
 
 def _fault_and_design(plan: Plan) -> tuple[object, object]:
