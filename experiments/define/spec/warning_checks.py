@@ -41,7 +41,6 @@ from splitbrain.experiments.define.spec.real_checks import checks_left_out, note
 from splitbrain.experiments.define.spec.service_roles import ambiguous_roles
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.define.spec.systems import short_name
-from splitbrain.experiments.define.spec.units import unfitting_units
 from splitbrain.experiments.define.spec.warning_table import Named, Warn
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers import CHECKERS
@@ -82,7 +81,6 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
         )
 
         yield from Warn.LOWER_BOUND.of(unprovable_limits(file, variant))
-    yield from Warn.UNITS.of(unfitting_units(file))
     for system, servers in zip(systems_of(file).values(), placed(file).values(), strict=True):
         for field, message in system.settings.misfits(len(servers)):
             yield Warn.SYSTEM_SETTINGS.at((*system.path, file_key(field)), message)

@@ -14,8 +14,7 @@ Named: TypeAlias = tuple[Path, str, str]
 class Warn(Enum):
     """A warning. Its value is its cause, as the reference prints it."""
 
-    BLANK_KEY = "A key has no value."
-    OVERRIDE = "An override keeps more than it lists, removes nothing, or is replaced by another."
+    OVERRIDE = "An override keeps more than it lists, or removes nothing."
     OTHER_RUN = "A stored file was edited, or a file is for [another revision](#defaults) of the emulator."
     IDLE_SETTING = "A setting has no effect beside the others, on real servers, or in this command."
     SYSTEM_SETTINGS = "A system's settings don't fit each other, or its number of servers."
@@ -38,7 +37,6 @@ class Warn(Enum):
     UNCHECKED = "A checker can't judge this system, or not on this fabric, or the file checks nothing."
     NO_VALUE = "An expectation names a fault or a message type that no run has, or a metric of another workload."
     LOWER_BOUND = "An expectation limits `writes_lost`, but a register can hide a lost write from the final reads."
-    UNITS = "A count is compared with a share, or added to one."
     CLOSED_LOOP = "`availability` is expected of clients without a rate, which hardly notice an outage."
     FEW_RUNS = "A high percentile is judged from too few runs."
 

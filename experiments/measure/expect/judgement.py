@@ -62,11 +62,12 @@ class GroupRun(NamedTuple):
     """One run of a group."""
 
     variant: str | None
-    pairing: tuple[Any, ...]  # equal in runs that are compared: seed, matrix point, fabric
+    pairing: tuple[Any, ...]  # equal in runs that are compared: seed, fabric
     metrics: Metrics
     verdicts: Mapping[str, Verdict]
     has_lost_clients: bool = False  # then it can break a line, but not meet one
     without_lag: Mapping[str, float] = _EXACT  # as for `judge`
+    point: Mapping[str, str] = {}  # in the matrix; runs that are compared agree on the axes that they share
 
 
 def judge(
@@ -133,14 +134,19 @@ def _each(line: Expectation, runs: Sequence[GroupRun]) -> list[tuple[Holds, Any]
 def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str]) -> list[tuple[Holds, Any]]:
     """One outcome for each pairing that all compared variants have a run of."""
     assert isinstance(line.claim, Comparison)
-    by_pairing: dict[tuple[Any, ...], dict[str | None, GroupRun]] = {}
-    for run in runs:
-        by_pairing.setdefault(run.pairing, {})[run.variant] = run
+    meant = [run for run in runs if run.variant in compared]
+    shared_axes = [axis for run in meant[:1] for axis in run.point if all(axis in other.point for other in meant)]
+    by_pairing: dict[tuple[Any, ...], dict[str | None, list[GroupRun]]] = {}
+    for run in meant:
+        pairing = (*run.pairing, *(run.point[axis] for axis in shared_axes))
+        by_pairing.setdefault(pairing, {}).setdefault(run.variant, []).append(run)
     outcomes = []
-    for together in by_pairing.values():
-        if all(variant in together for variant in compared):
-            outcome = _compare(line.claim, together)
-            outcomes.append(_unless_clients_lost(outcome, [together[variant] for variant in compared]))
+    for by_variant in by_pairing.values():
+        for together in product(*(by_variant.get(variant, ()) for variant in compared)):
+            coordinates = {coordinate for run in together for coordinate in run.point.items()}
+            if len(coordinates) == len(dict(coordinates)):  # no axis has two values
+                outcome = _compare(line.claim, {run.variant: run for run in together})
+                outcomes.append(_unless_clients_lost(outcome, together))
     return outcomes
 
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
-from typing import Any
 
 import msgspec
 
@@ -308,7 +307,7 @@ def group_runs(runs: Sequence[tuple[Plan, Summary]]) -> list[expect.GroupRun]:
     """What expectations see of the runs of a group."""
     # Where each variant has one fabric, such as an emulated and a real one, their runs are paired across fabrics.
     by_fabric = len({(plan.variant, plan.fabric) for plan, _ in runs}) > len({plan.variant for plan, _ in runs})
-    return [as_group_run(summary, plan.variant, _pairing(plan, by_fabric=by_fabric)) for plan, summary in runs]
+    return [_group_run(plan, summary, by_fabric=by_fabric) for plan, summary in runs]
 
 
 def variants_of(text: str) -> set[str | None]:
@@ -317,6 +316,6 @@ def variants_of(text: str) -> set[str | None]:
     return {*line.variants, *(reference.variant for reference in line.references if reference.variant)}
 
 
-def _pairing(plan: Plan, *, by_fabric: bool) -> tuple[Any, ...]:
-    fabric = plan.fabric if by_fabric else None
-    return plan.seed, fabric, tuple(sorted((path, str(value)) for path, value in plan.matrix.items()))
+def _group_run(plan: Plan, summary: Summary, *, by_fabric: bool) -> expect.GroupRun:
+    run = as_group_run(summary, plan.variant, (plan.seed, plan.fabric if by_fabric else None))
+    return run._replace(point={path: str(value) for path, value in plan.matrix.items()})

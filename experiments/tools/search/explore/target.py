@@ -17,7 +17,8 @@ from splitbrain.cluster.fabric import SharedState
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.sim.interrupts import watched
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.define.spec.load import Spec, read_extended, set_again, spec_of, with_overrides
+from splitbrain.experiments.define.spec.command_line import check_values
+from splitbrain.experiments.define.spec.load import Spec, read_extended, spec_of, with_overrides
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.order import order_of
 from splitbrain.experiments.define.spec.overrides import without
@@ -170,16 +171,17 @@ def _configuration(
     path: Path, sets: Mapping[str, str], variant: str | None, *, has_order: bool
 ) -> tuple[dict[str, Any], Spec]:
     """The document and the spec of the chosen configuration. The keys that an order replaces need not be valid."""
-    whole = with_overrides(read_extended(path), sets)
-    known = variant_names(whole)
+    written = read_extended(path)
+    known = variant_names(with_overrides(written, sets))
     if variant is not None and variant not in known:
         raise BadRequest(f"--variant {variant}: {path} has no such variant; {did_you_mean(variant, known)}")
     if variant is None and len(known) > 1:
         raise BadRequest(f"{path} has {len(known)} variants; choose one with --variant: {', '.join(known)}")
-    cells = [cell for cell in combinations(whole) if variant in (None, cell.variant)]
+    cells = [cell for cell in combinations(written, sets) if variant in (None, cell.variant)]
+    check_values(cells, sets)
     if len(cells) > 1:
         raise BadRequest(f"{path} has {len(cells)} configurations, and one is explored at a time; take out its matrix")
-    tree = without(set_again(cells[0], sets).tree, (*TIMED_KEYS, "size"))
+    tree = without(cells[0].tree, (*TIMED_KEYS, "size"))
     if not has_order:
         tree = without(tree, ("order", "order_after"))
     spec = spec_of(tree, path, {})

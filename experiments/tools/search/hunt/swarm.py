@@ -25,7 +25,7 @@ from splitbrain.experiments.define.spec.document import Tree, tree_of
 from splitbrain.experiments.define.spec.fault_support import fault_support
 from splitbrain.experiments.define.spec.fitted import schedule_of
 from splitbrain.experiments.define.spec.limits import check_limits
-from splitbrain.experiments.define.spec.load import read_extended, set_again, spec_of, validate, with_overrides
+from splitbrain.experiments.define.spec.load import read_extended, spec_of, validate, with_overrides
 from splitbrain.experiments.define.spec.models import checks_of, file_model
 from splitbrain.experiments.define.spec.overrides import assigned, merged, without
 from splitbrain.experiments.define.spec.own_invariants import checks_on_simulator
@@ -121,7 +121,7 @@ def swarm_of(
     Raises InvalidFile, also for a value under `vary` that its path does not take; BadRequest for an unknown variant.
     """
     tree = read_extended(path)
-    spec_of(tree, path, sets or {})  # reports all errors of the file as written
+    spec_of(tree, path, sets or {}, chosen=variant)  # reports all errors of the file as written
     known = variant_names(with_overrides(tree, sets or {}))
     for name in selected(variant):
         if name not in known:
@@ -173,13 +173,12 @@ def judged_by(swarm: Swarm, judges: Collection[str]) -> Swarm:
 
 
 def _swarm(tree: Tree, folder: Path, sets: Mapping[str, str], mutant: str | None, variant: Selection = None) -> Swarm:
-    tree = with_overrides(tree, sets)
+    cells, tree = combinations(tree, sets, variant), with_overrides(tree, sets)
     spaces, notes = [], ["a hunt draws its own faults, and leaves out the scenarios"] if has_scenarios(tree) else []
-    for written in combinations(tree):
+    for written in cells:
         if not selects(variant, written.variant):
             continue
-        cell = set_again(written, sets)
-        cell = cell._replace(tree=with_client_dirs(cell.tree, folder))  # overrides may add services
+        cell = written._replace(tree=with_client_dirs(written.tree, folder))  # overrides may add services
         has_chaos = "chaos" in (document := cell.tree.plain())
         if document.get("order") is not None:
             why = "an order is one run, which `splitbrain replay` repeats; leave it out to hunt"
