@@ -4,11 +4,14 @@ from contextlib import suppress
 from functools import lru_cache
 
 from splitbrain.experiments.define.spec import quantities
+from splitbrain.experiments.define.spec.document import HEXADECIMAL_ID
 
 
 @lru_cache(maxsize=10_000)
 def amount_of(text: str) -> tuple[str, float] | None:
     """The kind and the size of a value such as 3, 500us, 100/s or 5%; None for any other text."""
+    if HEXADECIMAL_ID.fullmatch(text):
+        return None
     with suppress(ValueError):
         return "number", float(text[:-1]) / 100 if text.endswith("%") else float(text)
     for read in (quantities.duration_ns, quantities.size_bytes, quantities.bandwidth_bytes_s, quantities.rate_s):

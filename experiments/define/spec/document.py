@@ -28,6 +28,7 @@ Scalar: TypeAlias = str | int | float | bool | None
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _INTEGER = re.compile(r"[-+]?(?:0|[1-9]\d{0,18})")
 _FLOAT = re.compile(r"[-+]?(?:\d{1,18}\.\d{0,40}|\.\d{1,40}|\d{1,18})(?:[eE][-+]?\d{1,3})?")
+HEXADECIMAL_ID = re.compile(r"(?=.{6})\d+e\d+")  # such as the commit 1234e56; 25e3 is a number
 _OCTAL = re.compile(r"[-+]?0\d+")
 _WORDS: dict[str, Scalar] = {
     "": None, "~": None, "null": None, "Null": None, "NULL": None,
@@ -181,7 +182,7 @@ def scalar(text: str) -> Scalar:
         return _WORDS[text]
     if _INTEGER.fullmatch(text):
         return int(text)
-    if _FLOAT.fullmatch(text) and not _OCTAL.fullmatch(text):
+    if _FLOAT.fullmatch(text) and not _OCTAL.fullmatch(text) and not HEXADECIMAL_ID.fullmatch(text):
         return float(text)
     return text
 

@@ -46,6 +46,7 @@ ON_WORDS = re.compile(
     r"(?P<words>[\s(]*(?:'[^']*'[\s),]*)+)",
     re.IGNORECASE,
 )
+WITH_EXPONENT = re.compile(r"(?:runs\.)?(?P<column>\w+)\s*(?:==?|!=|<>)\s*(?P<value>\d+e\d+)", re.IGNORECASE)
 
 
 class Conditions:
@@ -151,6 +152,7 @@ class Conditions:
         for term in terms_of(sql):
             check_shares(term.text, self.metrics)
             _check_word(term.text)
+            _check_quotes(term.text)
         try:
             return self._query(sql, flags)
         except QueryError:
@@ -181,3 +183,11 @@ def _check_word(term: str) -> None:
         for word in re.findall("'([^']*)'", comparison["words"]):
             if word not in WORDS[column]:
                 raise BadRequest(f"{column} is never {word!r}; {did_you_mean(word, WORDS[column])}")
+
+
+def _check_quotes(term: str) -> None:
+    """Raise BadRequest for a term such as `run = 12e45678`, in which SQL would compare two ids as numbers."""
+    if comparison := WITH_EXPONENT.fullmatch(term):
+        column = comparison["column"].lower()
+        if column in RUNS and RUNS[column].kind == "VARCHAR":
+            raise BadRequest(f"{column} is a text, which needs single quotes: '{comparison['value']}'")
