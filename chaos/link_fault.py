@@ -6,6 +6,7 @@ from typing import ClassVar, Literal, TypeAlias
 
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
+from splitbrain.chaos.region_ends import are_regions, with_their_clients
 from splitbrain.chaos.target_resolver import resolve_apart
 from splitbrain.cluster.control import Control, LinkRule
 
@@ -17,13 +18,18 @@ def link_ends(nodes: Target, peers: Target | None, control: Control, resolve: Re
     """The nodes at the two ends of a fault's links. Without `peers`, all servers and clients are at the second."""
     if peers is None:
         return [resolve(nodes), (*control.topology.servers, *control.topology.clients)]
-    return resolve_apart(resolve, (nodes, peers))
+    first, second = resolve_apart(resolve, (nodes, peers))
+    topology = control.topology
+    if are_regions((nodes, peers), topology) and set(first).isdisjoint(second):
+        return [with_their_clients(nodes, first, topology), with_their_clients(peers, second, topology)]
+    return [first, second]
 
 
 class LinkFault(Fault, frozen=True):
     """A fault on the links between `nodes` and all other nodes, servers and clients, or only `peers`.
 
-    `direction` is relative to `nodes`: `out` affects what they send, `in` what they receive.
+    `direction` is relative to `nodes`: `out` affects what they send, `in` what they receive. If `nodes` and `peers`
+    name different regions, the clients in those regions are at the two ends too.
     """
 
     may_target_clients: ClassVar = True

@@ -36,7 +36,8 @@ class Wording(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 class BuiltInWording(Wording, frozen=True, kw_only=True):
     """Also the words for places that have no record of an injection, and so can't know those of a user's class.
 
-    A title may also have `{first_half}` and `{second_half}`, of the fault's nodes.
+    A title may also have `{first_half}` and `{second_half}`, of the fault's nodes, and `{ends}`, of its links:
+    `at n1`, or `between n1 and n2`.
     """
 
     verb: str = ""  # before the target that a step names, as in "kill leader"; by default "NAME at"

@@ -17,7 +17,7 @@ class Bandwidth(LinkFault, kw_only=True, frozen=True):
 
     effects: ClassVar = ("delay",)
     wording: ClassVar = BuiltInWording(
-        title="slow links at {nodes}",
+        title="slow links {ends}",
         begins="the bandwidth of {nodes} is limited ({rest})",
         link_mark="slow",
     )

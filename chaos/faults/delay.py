@@ -18,7 +18,7 @@ class Delay(LinkFault, kw_only=True, frozen=True):
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False
     wording: ClassVar = BuiltInWording(
-        title="slow links at {nodes}",
+        title="slow links {ends}",
         begins="links of {nodes} begin to delay messages ({rest})",
         noun="message delay",
         link_mark="slow",

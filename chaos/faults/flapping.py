@@ -18,7 +18,7 @@ class Flapping(LinkFault, kw_only=True, frozen=True):
     effects: ClassVar = ("loss",)
     is_intermittent: ClassVar = True
     wording: ClassVar = BuiltInWording(
-        title="flapping links at {nodes}",
+        title="flapping links {ends}",
         begins="links of {nodes} begin to go {rest}",
         link_mark="lossy",
     )

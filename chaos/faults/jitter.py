@@ -15,7 +15,7 @@ class Jitter(LinkFault, kw_only=True, frozen=True):
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False
     wording: ClassVar = BuiltInWording(
-        title="slow links at {nodes}",
+        title="slow links {ends}",
         begins="links of {nodes} begin to delay messages by random times ({rest})",
         link_mark="slow",
     )

@@ -18,7 +18,7 @@ class Loss(LinkFault, kw_only=True, frozen=True):
     effects: ClassVar = ("loss",)
     is_intermittent: ClassVar = True
     wording: ClassVar = BuiltInWording(
-        title="lossy links at {nodes}",
+        title="lossy links {ends}",
         begins="links of {nodes} begin to lose messages ({rest})",
         noun="message loss",
         link_mark="lossy",

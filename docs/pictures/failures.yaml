@@ -27,7 +27,7 @@ scenarios:
     chaos: [{at: 10s, for: 10s, partition: {between: [n1, n2, n3]}}]
   one-way:
     title: US server can't send to the others
-    chaos: [{at: 10s, for: 10s, partition: {isolate: us-east-1, direction: out}}]
+    chaos: [{at: 10s, for: 10s, partition: {isolate: all in us-east-1, direction: out}}]
   slow-network:
     title: US server's links are 300 ms slower
     chaos: [{at: 10s, for: 10s, delay: {nodes: us-east-1, time: 300ms}}]

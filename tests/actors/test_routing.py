@@ -59,6 +59,7 @@ SYSTEMS = {
 US, WEST, EU = "us-east-1", "us-west-2", "eu-west-1"
 READS = {"read": "100%"}  # Dynamo forwards a write to one of its replicas, which then answers
 OUTAGE = {"at": "4s", "region_outage": {"region": EU}}
+SERVERS_CUT_OFF = {"at": "1s", "partition": {"isolate": EU, "clients": False}}
 
 
 @pytest.fixture(autouse=True)
@@ -143,7 +144,7 @@ def test_failover_can_be_limited(failover, step, share):
 
 @pytest.mark.parametrize("system", ["raft", "dynamo"])
 def test_clients_that_reach_the_majority_use_it(system):
-    run = recording(system, {"at": "1s", "partition": {"isolate": EU}}, cluster=regions(), timeout="2s")
+    run = recording(system, SERVERS_CUT_OFF, cluster=regions(), timeout="2s")
     assert all(map(is_answered, between(run, 9, 10.5, EU)))
 
 
@@ -201,6 +202,6 @@ def test_a_dead_server_that_clients_never_leave_costs_its_share(choose):
 
 
 def test_sessions_leave_a_coordinator_in_the_minority():
-    run = recording("dynamo", {"at": "1s", "partition": {"isolate": EU}}, cluster=regions(), routing="session")
+    run = recording("dynamo", SERVERS_CUT_OFF, cluster=regions(), routing="session")
     operations = between(run, 8, region=EU)
     assert sum(map(is_answered, operations)) / len(operations) > 0.8

@@ -147,7 +147,10 @@ def test_a_fault_hits_its_target_and_nothing_else(setup, name, key):
         word: [{CLIENT}] for word in ("clients", "c1", "clients in us-east-1") if FAULTS[name].may_target_clients
     }
     for form, allowed, hit in each_form(setup, name, key, FORMS | clients):
-        assert (hit.nodes, hit.links) in (meant(name, nodes) for nodes in allowed), form
+        if name == "partition" and form in ("eu-west-1", "random region"):  # clients go with their regions
+            assert (hit.nodes, hit.links) in (meant("region_cut", nodes) for nodes in allowed), form
+        else:
+            assert (hit.nodes, hit.links) in (meant(name, nodes) for nodes in allowed), form
 
 
 @pytest.mark.parametrize("name", [name for name, keys in KEYS.items() if "peers" in keys])

@@ -64,7 +64,7 @@ def test_a_spelled_fault_is_found():
 def test_built_in_wordings_have_only_known_placeholders():
     shared = {"nodes", "places", "detail", "rest", "s", "es", "is"}
     for wording in map(declared_wording, FAULTS.values()):
-        assert set(PLACEHOLDER.findall(wording.title)) <= {*shared, "first_half", "second_half"}
+        assert set(PLACEHOLDER.findall(wording.title)) <= {*shared, "first_half", "second_half", "ends"}
         assert set(PLACEHOLDER.findall(wording.begins + wording.ends)) <= shared
 
 

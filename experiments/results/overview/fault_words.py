@@ -39,7 +39,24 @@ def fault_title(fault: FaultRecord, run: Recording) -> str:
     restarted = run.restarted_by(fault)
     if restarted is not None and restarted != fault.nodes:  # a rollout that did not reach all its servers
         return f"{kind} at {len(restarted)} of {counted(len(fault.nodes), 'server')}"
-    return f"{kind} at {nodes_text(fault.nodes, topology)}"
+    return f"{kind} {_ends_text(fault, topology)}"
+
+
+def _ends_text(fault: FaultRecord, topology: Topology) -> str:
+    """`at n1`; or `between n1 and n2`, for a fault on only those links of its nodes that lead to certain peers."""
+    nodes = nodes_text(fault.nodes, topology)
+    peers = _peers(fault)
+    if not peers or len(peers) == len(topology.regions) or set(peers) == set(fault.nodes):
+        return f"at {nodes}"
+    return f"between {nodes} and {nodes_text(peers, topology)}"
+
+
+def _peers(fault: FaultRecord) -> Sequence[NodeId]:
+    """The nodes at the other end of a link fault's links. Its first rule has both ends whole."""
+    if not (fault.links and fault.traits.is_on_links):
+        return ()
+    sources, targets = fault.links[0]
+    return targets if set(sources) == set(fault.nodes) else sources
 
 
 def title_of_target(fault: FaultRecord, topology: Topology) -> str:
@@ -64,6 +81,7 @@ def _title_values(fault: FaultRecord, topology: Topology) -> dict[str, str]:
     rest = detail.removeprefix(f"{topology.names(fault.nodes)} ")
     return {
         "nodes": nodes_text(fault.nodes, topology),
+        "ends": _ends_text(fault, topology),
         "first_half": nodes_text(fault.nodes[:half], topology),
         "second_half": nodes_text(fault.nodes[half:], topology),
         "places": places_text(fault.nodes, topology),

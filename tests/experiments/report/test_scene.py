@@ -80,7 +80,7 @@ LINK_FAULTS = {
     "region_cut: {region: us-east-1}": "us-east-1 cut off",
     "half_open: {nodes: n2}": "n2 can't send",
     "delay: {nodes: [n1, n2], time: 5ms}": "slow links at n1, n2",
-    "delay: {nodes: n1, time: 5ms, direction: in, peers: [n3, n4]}": "slow links at n1",
+    "delay: {nodes: n1, time: 5ms, direction: in, peers: [n3, n4]}": "slow links between n1 and n3, n4",
     "loss: {nodes: n3, share: 10%, direction: out}": "lossy links at n3",
 }
 

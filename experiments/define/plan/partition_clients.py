@@ -1,0 +1,31 @@
+"""Fills in a partition's `clients`, whose default depends on whether its sides are regions."""
+
+from functools import lru_cache
+
+from msgspec.structs import replace
+
+from splitbrain.actors.settings import settings_from
+from splitbrain.chaos.faults.partition import Partition
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.define.plan import Step
+from splitbrain.experiments.define.spec.models import ExperimentFile
+from splitbrain.experiments.define.spec.parts import kind_in, topology_with_clients
+
+
+def with_partition_clients(step: Step, file: ExperimentFile) -> Step:
+    """A step of a valid file, with `clients: false` in each partition that leaves it open and spares the clients."""
+    is_open = step.fault == "partition" and step.settings["clients"] is None
+    if is_open and not settings_from(step.settings, Partition).is_between_regions(_topology(file)):
+        return replace(step, settings=step.settings | {"clients": False})
+    blocks = {}
+    for block in ("sequence", "together", "one_of"):
+        if children := getattr(step, block):
+            blocks[block] = tuple(with_partition_clients(child, file) for child in children)
+    return replace(step, **blocks) if blocks else step
+
+
+@lru_cache(maxsize=1)  # a file may have thousands of partitions
+def _topology(file: ExperimentFile) -> Topology:
+    topology = topology_with_clients(file)
+    assert topology is not None
+    return replace(topology, spares_clients=kind_in(file).spares_clients)
