@@ -208,7 +208,6 @@ variants:
   needless: # a quorum is forced though one server at most is lost, so all guarantees hold
     system.raft.pre_vote: false # and a server that has just restarted gives its vote
     system.raft.check_quorum: false
-    system.raft.removal_notices: false # so removed servers campaign, as in the paper
     chaos:
       - {random: {between: 9s}, force_quorum: {nodes: all}}
       - {random: {between: 2s}, members: {voters: random}}
@@ -216,7 +215,11 @@ variants:
     check: [linearizable, {commands: {within: 2500ms}}]
     hunt:
       themes: [force_again, force_unheard, force_unheard, force_unheard, force_unheard, force_unheard]
-      vary: {system.raft.voters: [null], system.raft.learners: [0], system.raft.reads: [log, read-index]}
+      vary:
+        system.raft.voters: [null]
+        system.raft.learners: [0]
+        system.raft.reads: [log, read-index]
+        system.raft.removal_notices: [false] # so removed servers campaign, as in the paper
       outside: []
   forced-witnesses: # a quorum of all servers is forced while some have not heard yet who has become a witness
     chaos:
@@ -284,6 +287,7 @@ hunt:
     workload.register.retry.after: [10ms, 60ms]
     workload.register.rate: [3/s, 8/s, 20/s]
     workload.register.read_at: [leader, near, near]
+    system.raft.removal_notices: [false, true] # without notices, removed servers campaign
   answers:
     - leader changes
     - no leader

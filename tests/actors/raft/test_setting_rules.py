@@ -48,9 +48,9 @@ def test_settings_must_fit_three_servers(settings, fields):
 @pytest.mark.parametrize(
     "change", [{}, {"forward": False}, {"parallel_write": False}, {"check_quorum": True}, {"like_etcd": False}]
 )
-def test_the_model_of_etcd_and_its_notices_need_all_of_its_settings(change):
+def test_the_model_of_etcd_needs_all_of_its_settings(change):
     settings = RaftSettings(**ETCD | change)
-    assert settings.is_like_etcd == settings.sends_removal_notices == (not change)
+    assert settings.is_like_etcd == (not change)
 
 
 @pytest.mark.parametrize("change", [{}, {"reads": "follower"}, {"staleness_ns": None}])

@@ -36,8 +36,7 @@ class Cluster:
 
     @property
     def notifies_removed(self):
-        notices = self.settings.removal_notices
-        return (self.is_like_etcd or self.settings.reads == "stale") if notices == "auto" else notices
+        return self.settings.removal_notices in ("auto", True)
 
     def first_servers(self, user):
         """Those that a user's operations go to first, unless it follows the leader."""
