@@ -10,6 +10,7 @@ from splitbrain.actors.routing import MAX_ZIPF, ClientModel, redefines
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Rate, Settings, Share
 
 MAX_CLIENTS = 100_000  # processes; an open loop needs its rate times its time-out
+MAX_FINAL_READS = 1_000_000  # of a workload: calls x servers. Validation lists the calls, and clients hold the reads
 _MAX_ATTEMPTS = 100
 _MAX_BACKOFF = 100
 LOCKING = frozenset(("acquire", "lock"))  # the functions that take a lock
@@ -85,7 +86,7 @@ class Workload(ClientModel, frozen=True):
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
     timeout_ns: DurationNs = 2 * SECOND
     retry_pause_ns: DurationNs = 50 * MS  # the wait before the next attempt when no leader is known
-    read_at: Literal["leader", "near"] = "leader"  # the receiver of reads; near: a server of the client's region
+    read_at: Literal["leader", "near"] = "leader"  # the receiver of reads; if unset, near where followers may answer
     retry: Retry = Retry()
     phases: tuple[Phase, ...] = ()  # rates over time, 0/s too, in place of rate; the last one stays
 

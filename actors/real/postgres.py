@@ -28,10 +28,14 @@ class PostgresSettings(RealSettings, frozen=True, kw_only=True):
     failover: bool = True  # whether the primary's successor takes over
     failover_after_ns: DurationNs = 2 * SECOND  # how long the primary must have been silent
     level: Literal["read-committed", "repeatable-read", "serializable"] = "serializable"  # unless the workload has one
-    reads: Literal["primary", "any"] = "primary"  # any: standbys answer too, if the workload has read_at: near
+    reads: Literal["primary", "any"] = "primary"  # any: standbys answer too, and reads go to the nearest server
     config: tuple[str, ...] = ()  # more lines for postgresql.conf, such as deadlock_timeout = 50ms
 
     _not_waits = ("failover_after_ns",)  # see `Postgres.longest_wait_ns`
+
+    @property
+    def _wants_near_reads(self) -> bool:
+        return self.reads == "any"
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()

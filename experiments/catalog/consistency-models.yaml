@@ -14,7 +14,7 @@ variants:
   # Every transaction goes through the log of three servers.
   strict: {}
   # Read-only transactions go to any server, which answers from its own, possibly stale, state.
-  stale-reads: {services.db.transactions.raft.reads: stale, workload.list-append.read_at: near}
+  stale-reads: {services.db.transactions.raft.reads: stale}
   # Each step sees the latest commit, and the steps of a transaction are not isolated as a whole.
   separate-steps: {services.db.transactions.level: read-committed}
 claim:

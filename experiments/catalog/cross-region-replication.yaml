@@ -17,7 +17,7 @@ variants:
   asynchronous: {}
   synchronous: {services.db.log-shipping.confirm: all}
   quorum: {services.db.regions.us: 2, services.db.log-shipping.confirm: majority} # a second server beside the primary
-  near-reads: {services.db.log-shipping.reads: any, workload.register.read_at: near}
+  near-reads: {services.db.log-shipping.reads: any}
   # These two model a small connection pool, so their clients are meant to run out.
   few-connections: {workload.register.clients: 12}
   few-connections-synchronous: {workload.register.clients: 12, services.db.log-shipping.confirm: all}

@@ -7,7 +7,7 @@ description: >-
 cluster: {nodes: 5, inside_region: 5ms}
 system: dynamo
 workload:
-  set: {rate: 40/s, routing: session}
+  set: {rate: 40/s, keys: 1, routing: session}
 duration: 10s
 seed: 1
 chaos:

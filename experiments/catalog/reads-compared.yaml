@@ -19,8 +19,8 @@ variants:
   log: {system.raft.reads: log}
   read-index: {system.raft.reads: read-index}
   lease: {system.raft.reads: lease}
-  follower: {system.raft.reads: follower, workload.register.read_at: near}
-  stale: {system.raft.reads: stale, workload.register.read_at: near}
+  follower: {system.raft.reads: follower}
+  stale: {system.raft.reads: stale}
 check: [raft-safety]
 expect:
   - "log: linearizable is valid"

@@ -26,11 +26,6 @@ class SenderSettings(ServiceSettings, frozen=True):
         Alternative({"acks": "leader", "idempotent": "false"}, ("failed", "slow", "too_few_replicas")),
     )
 
-    @property
-    def keys_stored_in(self) -> str:
-        """The service that holds the keys of their clients."""
-        return self.log
-
 
 class Sender(Service):
     """One server, whose requests all share one producer."""

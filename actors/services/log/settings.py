@@ -7,7 +7,7 @@ from splitbrain.actors.alternatives import HALF, Alternative, Alternatives
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.request_formats import Policy
 from splitbrain.actors.service import ServiceSettings
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Size
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Shards, Size
 
 DAY = 86_400 * SECOND
 _Bytes: TypeAlias = Annotated[Size, Most((1 << 64) - 1)]  # the largest integer that a message can hold
@@ -61,6 +61,9 @@ class BrokerSettings(ServiceSettings, frozen=True):
         if self.replicas > servers:
             return [("replicas", f"{self.replicas} replicas of each partition need as many brokers, not {servers}")]
         return super().misfits(servers)
+
+    def _shards(self, regions: Sequence[str]) -> list[Shards]:
+        return [Shards(self.partitions)]
 
     def misfit_of_keys(self, keys: int) -> str:
         """Why so many keys are too few, with a remedy; empty if they are enough."""

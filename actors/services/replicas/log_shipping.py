@@ -59,6 +59,10 @@ class LogShippingSettings(ServiceSettings, frozen=True):
         short = [("resend_ns", "it must be 1ms at least")] if self.resend_ns < MS else []
         return super().problems() + short
 
+    @property
+    def _wants_near_reads(self) -> bool:
+        return self.reads == "any"
+
     def copies(self, servers: int) -> int:
         """How many servers have saved a write when it is acknowledged."""
         return {"none": 1, "majority": servers // 2 + 1, "all": servers}[self.confirm]

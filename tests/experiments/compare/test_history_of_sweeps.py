@@ -14,7 +14,7 @@ BASE = {
     "name": "week",
     "cluster": {"nodes": 3},
     "system": "raft",
-    "workload": {"register": {"rate": "30/s"}},
+    "workload": {"register": {"rate": "30/s", "read_at": "leader"}},  # its default would follow `reads`
     "duration": "20ms",
 }
 CHOICES = {

@@ -14,8 +14,6 @@ from splitbrain.experiments.define.spec.load import spec_of
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.run.trial import plan_of
 
-US, EU = "us-east-1", "eu-west-1"
-
 
 def warned(system="raft", workload=None, **keys):
     """The last key of each warning's path. Each must have a name from the table."""
@@ -24,25 +22,6 @@ def warned(system="raft", workload=None, **keys):
     warnings = spec_of(tree_of(file | keys, "x"), Path("x"), {}).warnings
     assert {problem.name for problem in warnings} <= {warning.label for warning in Warn}
     return [problem.path.split(".")[-1] for problem in warnings]
-
-
-@pytest.mark.parametrize(
-    ("reads", "workload", "paths"),
-    [
-        ("stale", {}, ["reads"]),
-        ("follower", {}, ["reads"]),
-        ("lease", {}, []),
-        ("stale", {"read_at": "near"}, []),
-        ("stale", {"routing": "nearest"}, []),
-        ("stale", {"mix": {"write": "100%"}}, []),
-    ],
-)
-def test_reads_from_followers_need_clients_that_go_there(reads, workload, paths):
-    assert warned({"raft": {"reads": reads}}, workload) == paths
-
-
-def test_reads_at_the_leader_may_be_the_control():
-    assert warned({"raft": {"reads": "stale"}}, matrix={"workload.register.read_at": ["leader", "near"]}) == []
 
 
 @pytest.mark.parametrize(
@@ -72,6 +51,11 @@ def test_groups_need_keys_to_hold_and_to_split(settings, keys, paths):
     assert warned({"multi-raft": settings}, {"keys": keys}) == paths
 
 
+@pytest.mark.parametrize(("nodes", "paths"), [(5, []), (30, []), (2_000, ["keys"])])
+def test_the_default_keys_are_too_few_only_at_the_limit_on_final_reads(nodes, paths):
+    assert warned("dynamo", cluster={"nodes": nodes}, chaos=[{"at": "1s", "crash": {"nodes": "n1"}}]) == paths
+
+
 def warned_of_services(services, workload):
     file = {"name": "x", "services": services, "workload": workload, "duration": "9s", "expect": ["availability > 0"]}
     return [problem.path for problem in spec_of(tree_of(file, "x"), Path("x"), {}).warnings]
@@ -81,21 +65,7 @@ def warned_of_services(services, workload):
 def test_partitions_need_keys_from_their_senders(partitions, paths):
     log = {"nodes": 3, "broker": {"partitions": partitions}}
     services = {"shop": {"sender": {}}, "log": log, "keeper": {"keeper": {}}, "inbox": {"inbox": {}}}
-    assert warned_of_services(services, {"messages": {"rate": "9/s"}}) == paths
-
-
-@pytest.mark.parametrize(("read_at", "paths"), [("leader", ["services.db.transactions.raft.reads"]), ("near", [])])
-def test_stale_transactions_need_clients_that_go_to_followers(read_at, paths):
-    services = {"db": {"nodes": 3, "transactions": {"raft": {"reads": "stale"}}}}
-    assert warned_of_services(services, {"list-append": {"rate": "9/s", "read_at": read_at}}) == paths
-
-
-@pytest.mark.parametrize(
-    ("other", "workload", "paths"),
-    [({EU: 3}, {}, ["register"]), ({EU: 3}, {"client_regions": US}, []), ({US: 5}, {}, [])],
-)
-def test_users_should_not_move_with_the_servers(other, workload, paths):
-    assert warned(workload=workload, cluster={}, matrix={"cluster.regions": [{US: 3}, other]}) == paths
+    assert warned_of_services(services, {"messages": {"rate": "9/s", "keys": 50}}) == paths
 
 
 @pytest.mark.parametrize(
@@ -110,13 +80,6 @@ def test_users_should_not_move_with_the_servers(other, workload, paths):
 def test_a_stalled_disk_deposes_no_leader_that_only_writes_in_parallel(settings, time, paths):
     stall = {"at": "1s", "for": "5s", "slow_fsync": {"nodes": "leader", "time": time}}
     assert warned({"raft": {"parallel_write": True, **settings}}, chaos=[stall]) == paths
-
-
-def test_the_clients_of_a_raft_like_etcd_read_from_followers():
-    assert (
-        warned({"raft": {"reads": "follower", "parallel_write": True, "forward": True, "check_quorum": "shortest"}})
-        == []
-    )
 
 
 @pytest.mark.parametrize(("like_etcd", "forward"), [(True, True), ("auto", True), ("auto", False), (False, True)])
@@ -159,9 +122,9 @@ def test_a_key_gets_one_warning_exactly_if_it_turns_off_the_model_that_like_chos
 
 
 def test_turning_the_model_of_etcd_off_on_purpose_gets_no_warning():
-    assert warned({"raft": {"like": "etcd", "check_quorum": True, "like_etcd": False}}, {"read_at": "near"}) == []
+    assert warned({"raft": {"like": "etcd", "check_quorum": True, "like_etcd": False}}) == []
 
 
 def test_the_values_of_a_matrix_share_the_warning_of_their_key():
     matrix = {"system.raft.check_quorum": [True, False, "shortest"]}
-    assert warned({"raft": {"like": "etcd"}}, {"read_at": "near"}, matrix=matrix) == ["check_quorum"]
+    assert warned({"raft": {"like": "etcd"}}, matrix=matrix) == ["check_quorum"]
