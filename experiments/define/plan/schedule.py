@@ -10,6 +10,7 @@ from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.streams import stream
 from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments.define.plan import Steady, Step
+from splitbrain.experiments.define.plan.partition_clients import with_partition_clients
 from splitbrain.experiments.define.spec.fields import values_of_keys
 from splitbrain.experiments.define.spec.fitted import Schedule, every_step, has_endless_fault, schedule_of
 from splitbrain.experiments.define.spec.models import ExperimentFile
@@ -39,7 +40,7 @@ def _fields(schedule: Schedule, servers: int, seed: int, file: ExperimentFile) -
             plan_of(step, key=key, servers=servers, seed=seed, max_affected=file.max_affected, heal_ns=heal_ns)
         )
     return {
-        "chaos": tuple(steps),
+        "chaos": tuple(with_partition_clients(step, file) for step in steps),
         "steady_state": schedule.steady and Steady(schedule.steady.condition, schedule.steady.timeout),
         "stop_when": tuple(schedule.stop_when),
         "left_out": tuple(dict.fromkeys(schedule.left_out)),

@@ -12,6 +12,7 @@ import msgspec
 
 from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS, SECOND, Settings, file_key
+from splitbrain.actors.workload import MAX_FINAL_READS as MAX_FINAL_READS
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.fault_groups import FAULT_PERIODS as FAULT_PERIODS
 from splitbrain.chaos.faults import FAULTS
@@ -45,7 +46,6 @@ MAX_ALL_CLIENTS = 50_000_000  # of all workloads; 500 B
 MAX_OPERATIONS = 10_000_000_000  # implied by a workload's rate; 5 us or more
 MAX_ROUNDS = 1_000_000_000  # of a period, on all servers of a service or all clients of a closed loop; 10 to 50 us
 MAX_FAULT_ROUNDS = 500_000_000  # of a fault's period, or steps of a block; 35 to 90 us
-MAX_FINAL_READS = 1_000_000  # of a workload: calls x servers. Validation lists the calls, and clients hold the reads
 MIN_LINK_BYTES_S = 1e-6  # of the fault `bandwidth`; below it a message of 10 kB takes more than 2^63 ns
 
 

@@ -15,6 +15,7 @@ from splitbrain.experiments.define.revision import REVISION_KEY, too_new
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.define.selection import Selection, selects
 from splitbrain.experiments.define.spec import overrides
+from splitbrain.experiments.define.spec.alike_workloads import with_alike_workloads
 from splitbrain.experiments.define.spec.checks import check_file
 from splitbrain.experiments.define.spec.client_dirs import with_client_dirs
 from splitbrain.experiments.define.spec.command_line import designs_of, refusal
@@ -126,7 +127,7 @@ def spec_of(
     narrowed = _within_scenarios(tree, points) if has_scenarios(tree) else points
     warnings += _oddities(points, narrowed, trees, fabric=fabric)
     files, likes = [point.file for point in points], [point.likes for point in points]
-    setups = misleading_setups(files, likes, is_whole=not chosen)
+    setups = misleading_setups(files, likes)
     warnings += [problem_at(trees[index], likes[index], *oddity) for index, oddity in setups]
     idle = tuple(_idle(points, trees))
     of_code = tuple(dict.fromkeys(_of_code(points, trees)))
@@ -249,7 +250,7 @@ def grid_of(
 ) -> Iterator[Combination]:
     """Each variant at each point of the sweep and the matrix, under each scenario. Raises InvalidFile."""
     tree = with_overrides(written, {**sets, **dict(sweep[0])})
-    designs = list(designs_of(written, sets, chosen, sweep))
+    designs = with_alike_workloads(designs_of(written, sets, chosen, sweep))
     if not has_scenarios(tree):
         return iter(designs)
     from splitbrain.experiments.define.spec.scenarios.grid import under_scenarios  # lazy: only with scenarios

@@ -1,6 +1,6 @@
 """Extracts the parts of a file: the chosen systems, workloads and faults, their settings, and where nodes are."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar, cast, get_args
@@ -10,7 +10,7 @@ import msgspec
 from splitbrain.actors.annotations import field_types
 from splitbrain.actors.node import Actor
 from splitbrain.actors.real.container import ContainerActor
-from splitbrain.actors.settings import Settings, file_key
+from splitbrain.actors.settings import Settings, Shards, file_key
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import MAX_CLIENTS, Workload, preload_of
 from splitbrain.actors.zones import whole_regions
@@ -29,6 +29,7 @@ from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
 from splitbrain.experiments.define.spec.models import MAX_NODES, ClusterFile, ExperimentFile, FinalFile, ServiceFile
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.systems import CheckedTolerance, own_system
+from splitbrain.experiments.define.spec.workload_defaults import with_defaults
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.measure.workloads.named import load_workload
 
@@ -138,6 +139,7 @@ class NamedWorkload(NamedTuple):
     is_sized: bool = False  # whether its plan decides the number of clients, instead of `settings.clients`
     keyspace: str | None = None  # None: `called`
     names_failover: bool = False  # whether the file sets its `routing.failover`
+    given: frozenset[str] = frozenset()  # the settings that the file sets
 
     @property
     def effective_keyspace(self) -> str:
@@ -169,6 +171,7 @@ def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
             is_sized = is_timed and "clients" not in (item.with_ or ()) and is_sizable(settings)
             routing = (item.with_ or {}).get("routing")
             workload = NamedWorkload(called or kind.__name__, name, kind, settings, path, service, is_sized, keyspace)
+            workload = workload._replace(given=frozenset(item.with_ or ()))
             workloads.append(workload._replace(names_failover=isinstance(routing, dict) and "failover" in routing))
         for name in chosen(item, WORKLOADS):
             kind, model = WORKLOADS[name], model_of(item, name)
@@ -176,8 +179,40 @@ def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
             is_sized = is_timed and "clients" not in model.model_fields_set and is_sizable(settings)
             routing_keys = getattr(vars(model).get("routing"), "model_fields_set", ())
             workload = NamedWorkload(called or name, name, kind, settings, (*path, name), service, is_sized, keyspace)
-            workloads.append(workload._replace(names_failover="failover" in routing_keys))
-    return workloads
+            workloads.append(workload._replace(names_failover="failover" in routing_keys, given=model.model_fields_set))
+    return [_with_defaults(workload, workloads, file) for workload in workloads]
+
+
+def stores_of(workload: NamedWorkload, every: Iterable[NamedWorkload], services: Sequence[str]) -> list[str]:
+    """The services that may store a workload's keys: the one that it calls, and those that no workload calls."""
+    called = {other.service or services[0] for other in every}
+    return [service for service in services if service == (workload.service or services[0]) or service not in called]
+
+
+def _with_defaults(workload: NamedWorkload, every: list[NamedWorkload], file: ExperimentFile) -> NamedWorkload:
+    """A workload with the defaults that depend on the systems; unchanged if those are invalid."""
+    systems = _placed_systems(file)
+    if (service := workload.service or next(iter(systems), None)) not in systems:
+        return workload
+    shards: list[Shards] = []
+    for store in stores_of(workload, every, list(systems)):
+        settings, regions = systems[store]
+        shards += settings._shards(regions)
+    settings, regions = systems[service]
+    called = [part for _, part in settings_within((), settings)]
+    return workload._replace(
+        settings=with_defaults(workload.settings, workload.given, called=called, shards=shards, servers=len(regions))
+    )
+
+
+@lru_cache(maxsize=4)  # each check of a file looks up its workloads again
+def _placed_systems(file: ExperimentFile) -> dict[str, tuple[Settings, tuple[str, ...]]]:
+    """Service -> its settings and its servers' regions; empty if a system is invalid, which other checks report."""
+    try:
+        regions = placed_in_regions(file)
+        return {service: (system.settings, regions[service]) for service, system in systems_of(file).items()}
+    except AttributeError, ValueError:
+        return {}
 
 
 def final_of(file: ExperimentFile) -> FinalFile | None:

@@ -10,6 +10,7 @@ from splitbrain.experiments.define.plan import Plan, encode, matrix_label
 from splitbrain.experiments.define.plan.abilities import require
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import overrides
+from splitbrain.experiments.define.spec.alike_workloads import with_alike_workloads
 from splitbrain.experiments.define.spec.command_line import check_values
 from splitbrain.experiments.define.spec.document import Tree
 from splitbrain.experiments.define.spec.load import spec_of
@@ -51,7 +52,7 @@ def cases_of(
     cases: list[Case] = []
     seen_plans = set[bytes]()
     first = None
-    for point in points if combined else _one_by_one(tree, sets):
+    for point in with_alike_workloads(points if combined else _one_by_one(tree, sets)):
         first = first or point
         is_single = not combined or _changes(first, point) == 1
         unjudged = overrides.without(point.tree, JUDGED)
