@@ -45,6 +45,7 @@ REMOVED: dict[str, dict[str, bool]] = {
     "chaos.faults.partition:Partition": _always_true("spares_bystanders"),
     "chaos.faults.region_outage:RegionOutage": _always_true("whole"),
     "chaos.rollout:Rollout": _always_true("in_order"),
+    "chaos.schedule:Step": _always_true("redraw"),
     "experiments.measure.workloads.transactions:ListAppend": _always_true("final_read"),
     "experiments.measure.workloads.transactions:ReadWriteRegister": _always_true("final_read"),
     "experiments.measure.workloads.programs.counters:PnCounter": _always_true("wide_deltas"),

@@ -1,10 +1,9 @@
-"""Finds faults that can't hurt a design. `validate` warns of them, and runs record them."""
+"""Finds faults that can't hurt a design. A run that has one did not test it."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from splitbrain.actors.node import Actor
-from splitbrain.actors.settings import file_key
 from splitbrain.cluster.system_kinds import EMULATED, system_kind
 
 NEUTRAL = {"share": 0, "time_ns": 0, "by_ns": 0, "ppm": 0, "factor": 1}
@@ -28,14 +27,13 @@ class Harmless(NamedTuple):
 
     why: str
     remedy: str
-    keys: tuple[str, ...] = ()  # the path of the setting that is the cause, within the fault
 
 
 def why_harmless(name: str, settings: Mapping[str, Any], design: Design) -> Harmless | None:
     """Why a built-in fault with these settings can't hurt; None if it may."""
     for field, value in NEUTRAL.items():
         if settings.get(field) == value:
-            return Harmless(f"with {value} the step changes nothing", "write a larger value", (file_key(field),))
+            return Harmless(f"with {value} the step changes nothing", "write a larger value, or allow_empty: true")
     if name == "surge" and not design.has_rate:
         return Harmless("no workload has a rate to multiply", "give it one, as rate: 100/s")
     if name == "surge" and settings["factor"] > 1 and not _has_capacity(design):

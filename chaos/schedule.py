@@ -8,13 +8,13 @@ A fault lasts `for` a time, `until` a time or a condition, or else to the end of
 
 from collections.abc import Iterable, Iterator
 from random import Random
-from typing import Annotated, Any, Literal, NamedTuple
+from typing import Annotated, Any, Final, Literal, NamedTuple, TypeAlias
 
 import msgspec
 from msgspec import Meta
 
 from splitbrain.actors.draws import exponential, one_of
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Share, settings_from
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Share, settings_from, targets_in
 from splitbrain.chaos.fault import Fault
 from splitbrain.cluster.control import DuringCall
 from splitbrain.cluster.fault_description import Wording
@@ -23,6 +23,10 @@ from splitbrain.cluster.user_class import short_name
 
 NEVER_NS = 1 << 62
 BLOCKS = ("sequence", "together", "one_of")  # the fields of a step that hold steps
+
+Limit: TypeAlias = int | Literal["minority"]
+"""How many servers may be down at once: a number of all servers, or a minority of each service."""
+MINORITY: Final = "minority"
 
 
 class Step(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -54,8 +58,8 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     until: str | None = None  # heal it when this condition becomes true
     probability: Share = msgspec.field(default_factory=lambda: 1.0)  # the chance that it happens, drawn each time
     repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how many times in a row the step runs
-    max_affected: int | None = None  # servers that may be down together with those that this step hits
-    allow_empty: bool = False  # whether it may have no target, or be refused; otherwise that is an error
+    max_affected: Limit | None = None  # servers that may be down together with those that this step hits
+    allow_empty: bool = False  # whether the run is ok although the step does not happen
     sequence: tuple[Step, ...] = ()
     together: tuple[Step, ...] = ()
     wait_ns: DurationNs | None = None  # do nothing for this long
@@ -63,7 +67,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     end_ns: DurationNs | None = None  # with every or random: no injection at or after this time
     shortest_ns: int | None = None  # the lower end, if `for_ns` or `wait_ns` is the upper end of a range
     during: Literal["sync"] | DuringCall | None = None  # inject it only in a disk sync, or just before a system call
-    one_of: tuple[Step, ...] = ()  # one is drawn each time; a choice for the whole run is planned as a `sequence`
+    one_of: tuple[Step, ...] = ()  # one is drawn each time
 
     @property
     def children(self) -> tuple[Step, ...]:
@@ -162,7 +166,27 @@ def for_in_block_ns(step: Step, drawn_ns: int | None) -> int | None:
 
 def steps_in_turn(step: Step, *, seed: int, draw: str) -> tuple[Step, ...]:
     """The steps that a block runs one by one in the occurrence named `draw`: its sequence, or the one that it draws."""
-    return (one_of(stream(seed, "chaos", step.key, "one_of", draw), step.one_of),) if step.one_of else step.sequence
+    if not step.one_of:
+        return step.sequence
+    # The first draw's stream has no number, so that a seed in a stored file picks the step that it was stored with.
+    number = () if draw == "0" else (draw,)
+    return (one_of(stream(seed, "chaos", step.key, "one_of", *number), step.one_of),)
+
+
+def limit_of(step: Step, *, is_at_random_times: bool) -> Limit | None:
+    """The limit on servers that are down, for a step with a fault; None if it happens however many are.
+
+    Without `max_affected`, there is none for an outage whose time and targets the file has chosen.
+    """
+    from splitbrain.chaos.targets import is_random  # imported here: reading a plan needs no targets
+
+    if step.max_affected is not None:
+        return step.max_affected
+    fault = fault_of(step)
+    if fault is None or is_at_random_times or not fault.takes_down:  # a rollout waits until its next server may stop
+        return MINORITY
+    words = [word for _, word in targets_in(fault)]
+    return None if words and not any(map(is_random, words)) else MINORITY
 
 
 def _up_to(most_ns: int, rng: Random) -> int:

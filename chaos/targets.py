@@ -81,6 +81,11 @@ def is_drawn(word: str) -> bool:
     return first in DRAWN or _SHARE.match(word.removeprefix(NOT)) is not None
 
 
+def is_random(word: str) -> bool:
+    """Whether a word leaves its servers to chance. `follower` is drawn too, but names a role."""
+    return is_drawn(word) and not word.removeprefix(NOT).startswith("follower")
+
+
 def clients_named(word: str, topology: Topology) -> tuple[NodeId, ...]:
     """The client nodes that a word selects; () if it selects servers. A region without servers means its clients."""
     if word in TARGET_WORDS or is_known(word, topology):

@@ -244,8 +244,8 @@ class Simulation:
         Raises:
             InvalidFile: a mistake in the keys, as in a file. The run is unchanged.
             BadRequest: there is no such fault, the workload has ended, or the steady state has not been seen yet.
-            NotInjected: the target is nobody now, or too many servers would be down; not with `allow_empty`. The run
-                records the step as skipped, as it does for a file's.
+            NotInjected: the target is nobody now, or the step's limit on servers that are down is exceeded; not with
+                `allow_empty`. The run records the step as skipped, as it does for a file's.
         """
         run = self._intact()
         run.check_open()

@@ -16,6 +16,8 @@ from typing import Any
 
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.schedule import MINORITY
+from splitbrain.experiments.define.spec.restart_ends import without_restart_ends
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.search.hunt.fault_choices import (
@@ -80,8 +82,9 @@ def schedules(
     Raises: InvalidFile for a mistake in the experiment; BadRequest for a fault or a target that can't be drawn there.
     """
     _require_count("max_faults", max_faults, least=0)
-    choices = fault_choices(document_of(experiment, variant), faults, targets, beyond=beyond_fault_model)
-    return _schedules(choices, max_faults)
+    document = document_of(experiment, variant)
+    choices = fault_choices(document, faults, targets, beyond=beyond_fault_model)
+    return _schedules(choices, max_faults, document)
 
 
 def scenarios(
@@ -106,7 +109,7 @@ def scenarios(
     document = document_of(experiment, variant)
 
     def runs_of(base: dict[str, Any]) -> st.SearchStrategy[dict[str, Any]]:
-        chaos = _schedules(fault_choices(base, faults, targets, beyond=beyond_fault_model), max_faults)
+        chaos = _schedules(fault_choices(base, faults, targets, beyond=beyond_fault_model), max_faults, base)
         drawn = st.fixed_dictionaries({"chaos": chaos, "seed": st.integers(0, _MAX_SEED)})
         return drawn.map(lambda keys: deepcopy(base) | keys)
 
@@ -130,17 +133,27 @@ def _clusters(draw: st.DrawFn, min_nodes: int, max_nodes: int, max_regions: int)
     return {"regions": counts, "latency": latency}
 
 
-def _schedules(choices: FaultChoices, max_faults: int) -> st.SearchStrategy[list[dict[str, Any]]]:
+def _schedules(
+    choices: FaultChoices, max_faults: int, document: Mapping[str, Any]
+) -> st.SearchStrategy[list[dict[str, Any]]]:
     def in_order(drawn: list[tuple[int, Choice, dict[str, Any]]]) -> list[dict[str, Any]]:
         steps, bounded = [], set()
         for _, choice, step in sorted(drawn, key=lambda timed: timed[0]):
             if choice.fault not in bounded:
-                steps.append(step)
+                steps.append(_among_other_faults(step, choice.fault, document))
             if choice.bounds:  # two at once would add up to more than the bound
                 bounded.add(choice.fault)
         return steps
 
     return st.lists(_timed_steps(choices), max_size=max_faults).map(in_order)
+
+
+def _among_other_faults(step: dict[str, Any], fault: str, document: Mapping[str, Any]) -> dict[str, Any]:
+    """A drawn step need not happen: its servers may be down already, or too many others may be."""
+    if FAULTS[fault].takes_down and "max_affected" not in step and document.get("max_affected") is None:
+        step = step | {"max_affected": MINORITY}
+    drawn: dict[str, Any] = without_restart_ends(step)
+    return drawn | {"allow_empty": True}
 
 
 @st.composite

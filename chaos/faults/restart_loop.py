@@ -34,7 +34,7 @@ class RestartLoop(Fault, frozen=True):
         return Injected(nodes, detail, heals.end, moves=self.moves(control, resolve, nodes, heals))
 
     def moves(self, control: Control, resolve: Resolve, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
-        """Crash and restart in turn. A crash waits while too many servers would be down."""
+        """Crash and restart in turn. A crash waits while it would exceed the step's limit on servers that are down."""
         while True:
             yield from until_may_go_down(resolve, nodes)
             start = cures.begin(control.crash(nodes))

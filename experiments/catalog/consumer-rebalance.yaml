@@ -22,7 +22,7 @@ workload:
 duration: 22s
 warm_up: 1s # real processes take a moment to be killed, and have joined their group by then
 chaos:
-  - {at: 0s, crash: {nodes: [slow, consumer]}, for: 7s, max_affected: all}
+  - {at: 0s, crash: {nodes: [slow, consumer]}, for: 7s}
 check: [messages of log]
 variants:
   defaults: {}

@@ -16,7 +16,7 @@ workload: {messages: {phases: [{for: 12s, rate: 100/s}, {for: 6s, rate: 5/s}], t
 duration: 18s # the crashes can leave a consumer some seconds of work
 chaos:
   # Each crash waits for an effect, whose consumer is then between the work on a record and its next commit.
-  - {when: each EventTaken, count: 6, sequence: [{crash: {nodes: consumer}, for: 300ms, max_affected: all}, {wait: 1200ms}]}
+  - {when: each EventTaken, count: 6, sequence: [{crash: {nodes: consumer}, for: 300ms}, {wait: 1200ms}]}
   - {at: 5s, crash: {nodes: random of log}, for: 2s}
 check: [messages of log]
 variants:

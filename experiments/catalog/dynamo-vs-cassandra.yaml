@@ -18,5 +18,5 @@ scenarios: # faults of 25 s outlast the failure detector, and the time for which
   cut: [{at: 12s, for: 25s, partition: {isolate: n1}}]
   slow-server: [{at: 12s, for: 10s, delay: {nodes: n1, time: 500ms, direction: out}}]
   stalled-disk: [{at: 12s, for: 25s, slow_fsync: {nodes: n1, time: 25s}}]
-  power-off: [{at: 32s, for: 2s, power_loss: {nodes: all}, max_affected: all}]
+  power-off: [{at: 32s, for: 2s, power_loss: {nodes: all}}]
 expect: ["under no-fault: availability >= 99%"]

@@ -16,7 +16,7 @@ matrix:
 variants:
   kill-follower: {chaos: [{at: 5s, for: 4s, kill: {nodes: follower}}]}
   kill-leader: {chaos: [{at: 5s, for: 4s, kill: {nodes: leader}}]}
-  kill-all: {chaos: [{at: 5s, for: 4s, kill: {nodes: all}, max_affected: all}]}
+  kill-all: {chaos: [{at: 5s, for: 4s, kill: {nodes: all}}]}
   power-follower: {chaos: [{at: 5s, for: 4s, power_loss: {nodes: follower}}]}
   power-leader: {chaos: [{at: 5s, for: 4s, power_loss: {nodes: leader}}]}
   pause-follower: {chaos: [{at: 5s, for: 4s, pause: {nodes: follower}}]}

@@ -13,8 +13,8 @@ workload: # `clients` limits the connections to the real servers
 duration: 12s
 warm_up: 3s # real clients open their connections first
 chaos:
-  - {at: 10s, partition: {isolate: db1}, max_affected: all}
-  - {at: 10.5s, crash: {nodes: db1}, max_affected: all}
+  - {at: 10s, partition: {isolate: db1}}
+  - {at: 10.5s, crash: {nodes: db1}}
 final: {wait: 2s}
 check: [election-safety of db]
 variants:

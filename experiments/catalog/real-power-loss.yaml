@@ -10,7 +10,7 @@ workload:
   set: {clients: 4, rate: 40/s, timeout: 1s, mix: {add: 100%}}
 duration: 3500ms
 chaos:
-  - {at: 3s, power_loss: {nodes: all}, for: 300ms, max_affected: all}
+  - {at: 3s, power_loss: {nodes: all}, for: 300ms}
 final: {wait: 1s}
 check: [set]
 variants:

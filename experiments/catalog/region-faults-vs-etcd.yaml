@@ -57,7 +57,7 @@ variants:
     # While a follower is down for maintenance, the leader's VM freezes, so there is no quorum for a while.
     chaos:
       - {at: 5s, for: 4s, kill: {nodes: follower}}
-      - {at: 7500ms, for: 4s, pause: {nodes: leader}, max_affected: all}
+      - {at: 7500ms, for: 4s, pause: {nodes: leader}}
   backbone-blackout:
     # The transit between all regions fails: every server is alone, until all links return at once.
     chaos:

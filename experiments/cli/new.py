@@ -50,7 +50,6 @@ warm_up: 4s # the first election; left out of the metrics
 seed: 1 # the same seed gives the same run on the simulator, bit for bit
 repeat: 3 # with seeds 1, 2, 3
 
-max_affected: all # otherwise a step is skipped if, with earlier faults, a majority would be down
 chaos: # the faults, and when they happen
   - {{at: 6s, partition: {{isolate: leader}}, for: 5s}}
   - {{at: 14s, crash: {{nodes: random}}, for: 3s}}
@@ -89,7 +88,6 @@ workload:
 duration: 10s
 warm_up: 2s # the first election; left out of the metrics
 
-max_affected: all # otherwise a step is skipped if, with earlier faults, a majority would be down
 chaos: # the faults, and when they happen
   - {{at: 5s, crash: {{nodes: leader of db}}, for: 2s}}
 

@@ -19,7 +19,6 @@ workload:
 
 duration: 4s
 
-max_affected: all # otherwise a step is skipped if, with earlier faults, a majority would be down
 chaos: # the faults, and when they happen
   - {{at: 1s, partition: {{isolate: n1}}, for: 500ms}}
   - {{at: 2s, crash: {{nodes: all}}, for: 200ms}}

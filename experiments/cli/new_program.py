@@ -24,7 +24,6 @@ workload:
 
 duration: 10s
 
-max_affected: all # otherwise a step is skipped if, with earlier faults, a majority would be down
 chaos: # the faults, and when they happen
   - {{at: 2s, partition: {{isolate: eu-west-1}}, for: 4s}}
 

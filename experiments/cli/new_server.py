@@ -25,7 +25,6 @@ workload:
 
 duration: 10s
 
-max_affected: all # otherwise a step is skipped if, with earlier faults, a majority would be down
 chaos: # the faults, and when they happen
   - {{at: 2s, crash: {{nodes: n1}}, for: 1s}}
   - {{at: 6s, loss: {{nodes: n1, share: 20%}}, for: 1s}}

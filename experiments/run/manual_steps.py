@@ -87,7 +87,7 @@ def planned_step(written: Mapping[str, Any], plan: Plan, *, now_ns: int, folder:
         raise InvalidFile(tree.problem(mistake.path, mistake.message) for mistake in error.mistakes) from None
     if problems := [tree.problem(path, message) for path, message in _findings(step, plan)]:
         raise InvalidFile(problems)
-    return plan_of(step, key=str(len(plan.chaos)), servers=len(plan.cluster.regions), seed=plan.seed)
+    return plan_of(step, key=str(len(plan.chaos)), servers=len(plan.cluster.regions))
 
 
 def _findings(step: Any, plan: Plan) -> Iterator[Finding]:

@@ -5,21 +5,16 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.scenarios import setup_of
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
-from splitbrain.experiments.define.spec import Problem
 from splitbrain.experiments.define.spec.load import MAX_RUNS
-from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.results.store.description import PLAN
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.naming import group_entries, some
 from splitbrain.experiments.run.request import Changes, RunRequest, from_plan, of_variant, seeds_from
 from splitbrain.experiments.run.rerun_notes import Original, RunName
 from splitbrain.experiments.text.bad_request import BadRequest
-
-NOT_DRAWN = "new seeds take the stored plans in turn, so no `one_of` is drawn again; for that, run the file"
 
 
 def folders_of_group(target: str, store: Path) -> list[Path]:
@@ -50,24 +45,16 @@ def plans_of_group(folders: Sequence[Path], changes: Changes) -> RunRequest:
     warnings = tuple(warning for request in requests for warning in request.warnings)
     if changes.seed is not None or changes.repeat is not None:
         plans = with_seeds(plans, first=changes.seed, count=changes.repeat)
-        if any(map(_may_hold_a_draw, plans)):
-            warnings += (Problem(str(folders[0] / PLAN), 0, "chaos", NOT_DRAWN, Warn.IDLE_SETTING.label),)
     originals: dict[RunName, Original] = {}
     for request in requests:
         originals.update(request.originals)
     return RunRequest(of_variant(plans, changes, "the group"), requests[0].source, warnings, originals=originals)
 
 
-def _may_hold_a_draw(plan: Plan) -> bool:
-    """A plan keeps what its seed drew from a `one_of` as a sequence of one step."""
-    return any(len(step.sequence) == 1 for step in every_step(plan.chaos))
-
-
 def with_seeds(plans: Sequence[Plan], *, first: int | None, count: int | None) -> list[Plan]:
     """Each point of a group with seeds that count up: by default from its lowest, and as many as it has.
 
-    A plan holds the steps that its seed drew from a `one_of`. So a stored seed keeps its own plan, and the new seeds
-    take the stored plans in turn.
+    A stored seed keeps its own plan, and the new seeds take the stored plans in turn.
 
     Raises: BadRequest if the runs would be too many.
     """

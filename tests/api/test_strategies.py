@@ -10,6 +10,7 @@ from hypothesis import HealthCheck, find, given, settings
 import splitbrain
 from splitbrain import strategies
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.define.spec.restart_ends import without_restart_ends
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.tools.search.hunt.fault_choices import AMOUNTS, fault_choices
@@ -45,6 +46,7 @@ def test_each_choice_is_valid_with_its_mildest_and_its_strongest_amounts():
         for choice in of_fault
         for end in (0, -1)
     ]
+    chaos = without_restart_ends(chaos)
     assert len(choices.by_fault) > 30
     assert len(plans_of_mapping(RAFT | {"chaos": chaos}, Changes()).plans[0].chaos) == len(chaos)
 

@@ -201,7 +201,8 @@ def test_at_the_runs_end_nothing_is_taken_back_that_was_to_stay():
 
 def test_a_node_that_left_counts_as_one_that_is_down():
     """Of three servers one has left: the blast radius allows no crash besides."""
-    stage = Stage(step(RemoveNode(nodes=("n2",)), at=10), step(crash("n3"), at=20, for_=1), servers=3).until(30)
+    limited = step(crash("n3"), at=20, for_=1, max_affected="minority")
+    stage = Stage(step(RemoveNode(nodes=("n2",)), at=10), limited, servers=3).until(30)
     assert len(stage.told(FaultInjected)) == 1
     ((_, skipped),) = stage.told(FaultSkipped)
     assert "2 of 3 servers would be down" in skipped.reason

@@ -37,7 +37,6 @@ def spans(written):
     "block",
     [
         "one_of: [{pause: n1}, {kill: n2}]",
-        "redraw: true, one_of: [{pause: n1}, {kill: n2}]",
         "together: [{pause: n1}, {sequence: [{kill: n2}]}]",
     ],
 )
@@ -120,7 +119,7 @@ def test_errors(steps, message):
 def test_a_hunt_takes_such_steps(tmp_path):
     steps = f"""{FIRST}, {{at: 3s, for: 1s, kill: hit by a}}, {{after: [a, b], for: 1s, crash: hit by a}},
         {{at: 1s, sequence: [{{name: b, pause: leader, for: 1s}}, {{kill: hit by b, for: 1s}}]}},
-        {{{RANDOM}, redraw: true, one_of: [{{pause: n1}}, {{kill: n2}}]}}"""
+        {{{RANDOM}, one_of: [{{pause: n1}}, {{kill: n2}}]}}"""
     file = write(tmp_path, yaml.safe_dump(document(steps, check=["invariants"])))
     said = splitbrain("hunt", file, "--runs", 12, "--jobs", 1, store=tmp_path / "runs")
     assert said.code == 0, said

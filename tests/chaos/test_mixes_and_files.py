@@ -135,7 +135,7 @@ def test_a_fault_of_the_users_own_keeps_to_the_limit_of_those_that_are_down(tmp_
     chaos = """
     chaos:
       - {at: 2s, crash: {nodes: [n1, n2]}, for: 2s}
-      - {at: 3s, fault: hiccup.py:Hiccup, with: {nodes: n3}, for: 1s}
+      - {at: 3s, fault: hiccup.py:Hiccup, with: {nodes: n3}, for: 1s, max_affected: minority}
     """
     (skipped,) = run(tmp_path, chaos).recording.skipped
     assert "3 of 5 servers would be down at once" in skipped.reason
@@ -201,9 +201,7 @@ def test_a_target_that_is_nobody_is_an_error_of_the_run_unless_the_step_allows_i
     assert summary.ok is ok
     if not ok:
         assert summary.verdicts["schedule"].valid == "unknown"
-        assert (
-            "crash at 0.001 s hit nobody (no node matched `leader` at that time)" in summary.verdicts["schedule"].reason
-        )
+        assert "crash at 0 s hit nobody (no node matched `leader` at that time)" in summary.verdicts["schedule"].reason
 
 
 def test_a_fault_that_hits_nothing_is_pointed_out(tmp_path):

@@ -274,7 +274,8 @@ def test_a_server_serves_again_after_a_drain_that_was_cut_short(own, case):
 
 
 def test_a_draining_server_counts_as_down(own):
-    run = run_of(deploy(nodes="n1"), {"at": "500ms", "crash": {"nodes": "n2"}}, **own("Stuck"))
+    crash = {"at": "500ms", "crash": {"nodes": "n2"}, "max_affected": "minority"}
+    run = run_of(deploy(nodes="n1"), crash, **own("Stuck"))
     assert [skipped.fault for skipped in run.skipped] == ["crash"]
 
 

@@ -249,10 +249,9 @@ def test_a_probability_is_drawn_each_time():
 # limits
 
 
-def test_steps_together_never_take_down_more_than_a_minority():
-    stage = Stage(
-        step(crash("n1"), at=1), step(crash("n2"), at=2), step(crash("n3"), at=3), step(crash("n1"), at=4)
-    ).until(9)
+def test_limited_steps_together_never_take_down_more_than_a_minority():
+    steps = (step(crash(name), at=at, max_affected="minority") for at, name in enumerate(("n1", "n2", "n3", "n1"), 1))
+    stage = Stage(*steps).until(9)
     assert [detail for _, detail in injected(stage)] == ["n1", "n2", "n1"]
     ((_, skipped),) = stage.told(FaultSkipped)
     assert skipped.reason == "n3: 3 of 5 servers would be down at once; 2 may be"
@@ -270,11 +269,12 @@ def test_max_affected_says_otherwise():
 
 @pytest.mark.parametrize("before", [FailedFsync(nodes=("n1", "n2")), TornWrite(nodes=("n1", "n2"))])
 def test_a_server_whose_disk_is_about_to_stop_it_counts_as_down(before):
-    assert len(injected(Stage(step(before, at=1), step(crash("n3"), at=2)).until(9))) == 1
+    assert len(injected(Stage(step(before, at=1), step(crash("n3"), at=2, max_affected="minority")).until(9))) == 1
 
 
 def test_a_restart_keeps_to_the_limit_too():
-    assert len(injected(Stage(step(crash("minority"), at=1), step(Restart(nodes=("n3",)), at=2)).until(9))) == 1
+    restart = step(Restart(nodes=("n3",)), at=2, max_affected="minority")
+    assert len(injected(Stage(step(crash("minority"), at=1), restart).until(9))) == 1
 
 
 def test_a_limit_is_of_nodes_that_are_down_not_of_those_with_bad_links():

@@ -184,14 +184,16 @@ def test_regions_join_a_half_until_it_is_full():
 @pytest.mark.parametrize(
     ("down", "target", "max_affected", "errors"),
     [
-        ("n1", "n2", None, []),
-        ("n1..n2", "n3", None, [False]),
+        ("n1", "n2", "minority", []),
+        ("n1..n2", "n3", "minority", [False]),
         ("n1..n2", "n3", 3, []),
+        ("n1..n2", "n3", None, []),
+        ("n1..n2", "random 3", None, [False]),
         ("n1", "n2", 1, [False]),
         ("n1", "n2", 0, [False]),
-        ("n1", "n1..n3", None, []),
-        ("n1", "n2..n4", None, [False]),
-        ("n1..n4", "n1", None, []),
+        ("n1", "n1..n3", "minority", []),
+        ("n1", "n2..n4", "minority", [False]),
+        ("n1..n4", "n1", "minority", []),
     ],
 )
 def test_a_step_is_skipped_without_an_error_if_it_takes_a_further_server_beyond_the_limit(

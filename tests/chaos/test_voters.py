@@ -6,8 +6,8 @@ import pytest
 import yaml
 
 from splitbrain.chaos.voters import Voters
-from splitbrain.experiments.define.spec.idle_steps import idle_steps
-from splitbrain.experiments.define.spec.models import file_model
+from splitbrain.cluster.journal import NodeStopped
+from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 
@@ -21,6 +21,7 @@ def document(steps, nodes=3, system="raft", **keys):
         "duration": "8s",
         "workload": {"register": {"rate": "2/s"}},
         "chaos": chaos,
+        "max_affected": "minority",
         **keys,
     }
 
@@ -28,10 +29,6 @@ def document(steps, nodes=3, system="raft", **keys):
 def injected(file):
     plan = plan_of(file)
     return {fault.step for fault in run_in_memory(plan, controller_of(plan), with_digest=False).recording.faults}
-
-
-def skip_warnings(file):
-    return [text for _, text, _ in idle_steps(file_model().model_validate(file)) if "skipped" in text]
 
 
 KILL = "{at: 1s, kill: {nodes: n3}}"
@@ -54,7 +51,6 @@ THREE = {"raft": {"voters": 3}}
 def test_a_learner_or_a_removed_server_does_not_count(system, before):
     file = document(f"[{before}, {LAST}]", 4, system)
     assert "last" in injected(file)
-    assert not skip_warnings(file)
 
 
 def test_a_promoted_server_counts():
@@ -89,9 +85,56 @@ def test_counting_voters_only_adds_injections(monkeypatch):
 
 @pytest.mark.parametrize(
     ("of_file", "of_step", "is_injected"),
-    [(None, None, False), ("all", None, True), (2, None, True), ("all", 1, False), (1, "all", True)],
+    [
+        (None, None, True),
+        ("minority", None, False),
+        ("all", None, True),
+        (2, None, True),
+        ("all", 1, False),
+        (1, "all", True),
+    ],
 )
 def test_a_files_limit_applies_to_steps_without_their_own(of_file, of_step, is_injected):
     last = {"name": "last", "crash": {"nodes": "n1"}, "max_affected": of_step}
     file = document([yaml.safe_load(KILL), {"at": "2s", "sequence": [last]}], max_affected=of_file)
-    assert ("last" in injected(file), not skip_warnings(file)) == (is_injected, is_injected)
+    assert ("last" in injected(file)) == is_injected
+
+
+@pytest.mark.parametrize("target", ["n1", "leader", "follower", "all", "not n3", "majority", "[n1, follower]"])
+@pytest.mark.parametrize("fault", ["kill", "pause", "restart"])
+def test_a_step_that_names_its_targets_happens_however_many_servers_are_down(fault, target):
+    steps = f"[{{at: 1s, kill: follower}}, {{name: last, at: 1500ms, {fault}: {target}}}]"
+    assert "last" in injected(document(steps, max_affected=None, duration="2s"))
+
+
+def recording_of(steps, nodes=3, seed=1, max_affected=None):
+    plan = plan_of(document(steps, nodes, max_affected=max_affected, duration="3s", seed=seed))
+    return run_in_memory(plan, controller_of(plan), with_digest=False).recording
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "every: 100ms, for: 1ms, crash: random",
+        "every: 100ms, for: 1ms, crash: [n4, random]",
+        "every: 100ms, for: 1ms, crash: 40%",
+        "random: {between: 100ms, heal: 1ms}, crash: n1",
+        "random: {between: 100ms, heal: 1ms}, sequence: [{crash: n1}]",
+    ],
+)
+@pytest.mark.parametrize("limit", [None, "all"])
+def test_a_step_at_random_times_or_with_random_targets_keeps_to_a_minority(keys, limit):
+    recording = recording_of(f"[{{at: 1s, kill: [n4, n5]}}, {{start: 2s, {keys}}}]", 5, max_affected=limit)
+    assert ({node for fault in recording.faults for node in fault.nodes} == {3, 4}) == (limit is None)
+
+
+@pytest.mark.parametrize(("fault", "stopped"), [("restart_loop", {0, 2}), ("rolling_restart", {2})])
+def test_only_a_rollout_waits_for_servers_that_are_down(fault, stopped):
+    recording = recording_of(f"[{KILL}, {{at: 2s, {fault}: n1}}]")
+    assert {seen.node for seen in of_kinds(recording.events, NodeStopped)} == stopped
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_a_second_outage_of_a_follower_hits_one_that_is_up(seed):
+    first, second = recording_of("[{at: 1s, kill: follower}, {at: 2s, kill: follower}]", seed=seed).faults
+    assert first.nodes != second.nodes

@@ -132,22 +132,13 @@ IDLE = {
     "{at: 3s, crash: {nodes: n1..n2}}, {at: 6s, restart: {nodes: [n1, n2]}}": "write for: 3s",
     "{at: 3s, sequence: [{crash: {nodes: leader}}, {wait: 2s}, {restart: {nodes: all}}]}": "write for: 2s",
     "{at: 1s, for: 5s, crash: {nodes: n1}}, {at: 2s, for: 1s, slow_cpu: {nodes: n1, time: 1ms}}": "keeps n1 down",
-    "{at: 1s, crash: {nodes: n1}}, {at: 2s, crash: {nodes: n2}}": "is skipped, since 2 of 3",
-    "{at: 1s, crash: {nodes: leader}}, {at: 2s, crash: {nodes: leader}}": "max_affected: all",
-    "{at: 1s, for: 3s, restart: {nodes: n1}}": "write down: 3s",
     "{at: 1s, for: 3s, rolling_restart: {nodes: all}}": "last server's turn",
     "{at: 1s, rolling_restart: {nodes: n1, stop: kill, grace: 3s}}": "no server drains",
     "{at: 1s, for: 3s, transfer: {to: n1}}": "leave for out",
     "{at: 1s, transfer: {to: n1..n2}}": "only one server",
     "{at: 0s, crash: {nodes: leader}}": "when: leader elected",
-    "{at: 5s..20s, crash: {nodes: n1}}": "with some seeds",
-    "{at: 5s, sequence: [{wait: 6s}, {crash: {nodes: n1}}]}": "its turn comes at 11s",
     "{every: 2s, crash: {nodes: random}}": "never healed",
     "{every: 2s, until: 5s, crash: {nodes: n1}}": "write end and for",
-    "{every: 5s, end: 4s, for: 1s, crash: {nodes: n1}}": "add a start",
-    "{every: 2s, start: 20s, for: 1s, crash: {nodes: n1}}": "never injected",
-    "{at: 1s, probability: 0%, crash: {nodes: n1}}": "never happens",
-    "{at: 1s, loss: {nodes: n1, share: 0%}}": "changes nothing",
     "{at: 1s, loss: {nodes: n1, peers: n1, share: 5%}}": "no link to itself",
     "{at: 1s, crash: {nodes: [follower, follower, follower]}}": "too few servers",
     "{at: 1s, region_cut: {region: leader}}": "no other region",
@@ -178,8 +169,10 @@ def test_steps_with_an_effect_get_none(steps):
     assert warnings(steps, cluster=REGIONS) == []
 
 
-def test_a_surge_needs_a_rate():
-    assert "rate: 100/s" in warnings("{at: 1s, surge: {factor: 3}}", workload="register")[0]
+@pytest.mark.parametrize("end", ["for: 3s", "for: 1ms", "until: 5s", "until: leader changes"])
+def test_a_restart_has_no_end_but_its_down(end):
+    with pytest.raises(InvalidFile, match=r"a restart ends after its `down`.*crash"):
+        warnings(f"{{at: 1s, sequence: [{{restart: n1, {end}}}]}}")
 
 
 def test_an_election_timeout_must_exceed_the_round_trip_to_a_majority():
@@ -218,8 +211,7 @@ def test_a_near_miss_is_refused_with_what_to_write(keys, advice):
     [
         ("{at: 1s, power_loss: {nodes: n1, lose: part}}", "only to the files of real servers"),
         ("{random: {between: 1s, heal: 1s}, sequence: [{kill: n1, for: 1s}]}", "heal only lengthens the gaps"),
-        ("{at: 1s, allow_empty: true, sequence: [{kill: leader}]}", "write it beside the fault"),
-        ("{at: 1s, until: 5s, restart: n1}", "use crash"),
+        ("{at: 1s, sequence: [{wait: 1s, allow_empty: true}, {kill: leader}]}", "write it beside the fault"),
     ],
 )
 def test_an_ignored_key_gets_a_warning(step, message):

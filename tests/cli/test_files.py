@@ -60,12 +60,9 @@ class TestFiles:
         assert "did you mean batch?" in second
 
     def test_what_is_odd_is_a_warning_and_no_error(self, tmp_path: Path) -> None:
-        said = splitbrain("validate", write(tmp_path, SMALL.replace("at: 1s", "at: 5s")))
+        said = splitbrain("validate", write(tmp_path, SMALL.replace("at: 1s", "every: 100ms")))
         assert said.code == 0
-        assert (
-            "small.yaml:8: chaos[0]: its turn comes at 5s, but the run ends first, so it is never injected (warning)"
-            in said.out
-        )
+        assert "small.yaml:8: chaos[0].for: the fault is injected again before it has healed (warning)" in said.out
         (warning,) = splitbrain("validate", tmp_path / "small.yaml", "--json").document["warnings"]
         assert warning["name"] == "step-times"
 

@@ -28,6 +28,7 @@ BASE = {
     "workload": {"register": {"rate": "30/s", "timeout": "300ms"}},
     "duration": "5s",
     "warm_up": "1s",
+    "max_affected": "minority",
 }
 CRASHES = [{"at": "1500ms", "crash": "follower", "for": "3s"}, {"at": "2s", "crash": "leader", "for": "2s"}]
 FAULTS = ("crash", "pause", "surge")
@@ -36,7 +37,7 @@ REMEDY = "max_affected: all"
 
 def screen(folder, *words):
     said = splitbrain(*map(str, words), store=folder / "runs")
-    assert said.code == 0, said.err
+    assert said.code == (1 if words[0] == "run" else 0), said.err
     return " ".join(said.out.split())
 
 
@@ -59,7 +60,7 @@ def test_every_view_of_a_scenario_has_the_remedy(tmp_path):
     views += (screen(tmp_path, "show", "@last-group", *options) for options in ([], ["--markdown"]))
     assert all("1 case not tested" in view for view in views)
     views.append(screen(tmp_path, "why", "@last-group", "--scenario", "two"))
-    views += (skipped.get("message") for skipped in ElementTree.parse(junit).iter("skipped"))
+    views += (failure.text for failure in ElementTree.parse(junit).iter("failure"))
     assert ["not tested" in view and REMEDY in view and "no harm" not in view.lower() for view in views] == [True] * 5
     cells = json.loads(screen(tmp_path, "show", "@last-group", "--json"))["scenarios"]["cells"]
     assert [[step["outcome"] for step in cell["not_tested"]] for cell in cells] == [[], ["skipped"]]

@@ -36,7 +36,6 @@ VALUES = {
     "probability": ["99%", "90%", "1%"],
     "max_affected": [5, 4, 1],
     "allow_empty": [True, True, False],
-    "redraw": [True, False],
     "with": [{"size": 1}, {"size": 2}],
 }
 """A schedule is written with one of the first two values, and compared with all."""
@@ -124,8 +123,8 @@ def silent_keys(seed):
     step, warned = valid_step(Random(seed))
     for path in written_keys(step):
         owner = reduce(getitem, path[:-1], step)
-        if path[-1] == "allow_empty" and owner.keys().isdisjoint((*BLOCKS, "wait")):
-            continue  # beside a fault it changes the verdict, which `test_step_records.py` checks
+        if path[-1] == "allow_empty" and "wait" not in owner:
+            continue  # beside a fault or on a block it changes the verdict, which `test_step_records.py` checks
         if path[-3:-2] == ("one_of",) and "wait" in owner:
             continue  # the choice of no fault
         places = {path_text(("chaos", 0, *path[:length])) for length in range(len(path) + 1)}

@@ -52,7 +52,7 @@ def test_seeds_vary_the_load_the_latency_and_the_faults():
 
 def test_a_hunt_keeps_to_the_named_faults_and_to_set_values():
     drawn = documents("-w echo --nemesis kill,pause", **{"workload.echo.rate": "7/s"})
-    assert faults_in(drawn) == {"kill", "pause"}
+    assert faults_in(drawn) - {"allow_empty", "max_affected"} == {"kill", "pause"}
     assert {document["workload"]["echo"]["rate"] for document in drawn} == {"7/s"}
 
 

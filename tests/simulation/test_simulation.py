@@ -266,8 +266,8 @@ def test_a_fault_that_hits_nobody_or_too_many_raises_and_is_recorded_as_in_a_fil
         sim.crash("leader")
     sim.crash("n1")
     with pytest.raises(NotInjected, match=r"2 of 3 servers would be down at once.*max_affected='all'"):
-        sim.crash("n2")
-    assert sim.crash("n2", max_affected="all").nodes == ("n2",)
+        sim.crash("n2", max_affected="minority")
+    assert sim.crash("n2").nodes == ("n2",)
     assert sim.finish().verdicts["schedule"].valid == "unknown"
 
 

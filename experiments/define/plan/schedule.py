@@ -1,77 +1,60 @@
 """Converts the `chaos` section of a file into the steps that a plan holds and the controller runs."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable
 from typing import Any
 
-from splitbrain.actors.draws import one_of
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.cluster.streams import stream
 from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments.define.plan import Steady, Step
 from splitbrain.experiments.define.plan.partition_clients import with_partition_clients
 from splitbrain.experiments.define.spec.fields import values_of_keys
-from splitbrain.experiments.define.spec.fitted import Schedule, every_step, has_endless_fault, schedule_of
+from splitbrain.experiments.define.spec.fitted import has_endless_fault, schedule_of
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.parts import chosen, during_of, fault_of_step
 from splitbrain.experiments.define.spec.schedule import STEP_OTHERWISE, TimeRange, earliest_ns, jitter_of, servers_of
 from splitbrain.experiments.define.spec.service_roles import roles_of
 
 
-def planned(
-    file: ExperimentFile, servers: int, seeds: Sequence[int], fabric: str = SIMULATOR
-) -> Iterator[dict[str, Any]]:
-    """The plan's fields that hold the chaos of a file, for each of these seeds."""
+def planned(file: ExperimentFile, servers: int, fabric: str = SIMULATOR) -> dict[str, Any]:
+    """The plan's fields that hold the chaos of a file."""
     schedule = schedule_of(file, fabric)
-    drawn = any(step.one_of and not step.redraw for _, step in every_step(schedule))
-    fields = _fields(schedule, servers, seeds[0], file)
     roles = {"roles_of": service} if (service := roles_of(file)) else {}
-    for seed in seeds:
-        yield (_fields(schedule, servers, seed, file) if drawn else fields) | roles
-
-
-def _fields(schedule: Schedule, servers: int, seed: int, file: ExperimentFile) -> dict[str, Any]:
     steps = []
     for path, step in schedule.steps:
         key = ".".join(map(str, path[1:]))
         heal_ns = step.random.heal if step.random else None
-        steps.append(
-            plan_of(step, key=key, servers=servers, seed=seed, max_affected=file.max_affected, heal_ns=heal_ns)
-        )
+        steps.append(plan_of(step, key=key, servers=servers, max_affected=file.max_affected, heal_ns=heal_ns))
     return {
         "chaos": tuple(with_partition_clients(step, file) for step in steps),
         "steady_state": schedule.steady and Steady(schedule.steady.condition, schedule.steady.timeout),
         "stop_when": tuple(schedule.stop_when),
         "left_out": tuple(dict.fromkeys(schedule.left_out)),
         "clipped": tuple(schedule.clipped),
+        **roles,
     }
 
 
 def plan_of(
-    step: Any, *, key: str, servers: int, seed: int, max_affected: int | str | None = None, heal_ns: int | None = None
+    step: Any, *, key: str, servers: int, max_affected: int | str | None = None, heal_ns: int | None = None
 ) -> Step:
     """Plan one step of a file. Its key is its position there, so omitting another step changes none of its draws.
 
-    Without `redraw`, the seed draws one of the steps in `one_of`, and the plan holds only that one.
     `max_affected` is the file's, for the faults without their own. `heal_ns` is that of the outermost block, for
-    the faults without an end.
+    the faults without an end. A block passes its `allow_empty` on to its steps.
     """
 
     def child(index: int, inner: Any) -> Step:
+        if step.allow_empty:
+            inner = inner.model_copy(update={"allow_empty": True})
         inherited_ns = heal_ns if heal_ns is not None and has_endless_fault(inner) else None
-        return plan_of(
-            inner, key=f"{key}.{index}", servers=servers, seed=seed, max_affected=max_affected, heal_ns=inherited_ns
-        )
+        return plan_of(inner, key=f"{key}.{index}", servers=servers, max_affected=max_affected, heal_ns=inherited_ns)
 
     def children(steps: Iterable[Any] | None) -> tuple[Step, ...]:
         return tuple(child(index, inner) for index, inner in enumerate(steps or ()))
 
     names, settings = chosen(step, FAULTS), {}
-    sequence = children(step.sequence)
-    if step.one_of and not step.redraw:
-        index = one_of(stream(seed, "chaos", key, "one_of"), range(len(step.one_of)))
-        sequence = (child(index, step.one_of[index]),)
     fault = names[0] if names else None
     if names or step.fault:
         meant = fault_of_step(step)
@@ -93,9 +76,9 @@ def plan_of(
         until_ns=step.until if isinstance(step.until, int) else None,
         until=step.until if isinstance(step.until, str) else None,
         max_affected=servers_of(step.max_affected or max_affected, servers) if fault else None,
-        sequence=sequence,
+        sequence=children(step.sequence),
         together=children(step.together),
-        one_of=children(step.one_of) if step.redraw else (),
+        one_of=children(step.one_of),
         during=during_of(step),
         **values_of_keys(step, Step, STEP_OTHERWISE),
     )

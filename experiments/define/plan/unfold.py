@@ -102,9 +102,9 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         likes=tuple(_like_plan(like, file, workloads) for like in point.likes) or msgspec.UNSET,
     )
     plan = with_unlisted_checks(plan)
-    chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
-    for seed, fields in zip(seeds(file), chaos, strict=True):
-        yield _with_enough_clients(msgspec.structs.replace(plan, seed=seed, **fields), workloads)
+    chaos = schedule.planned(file, len(regions_of(file)), fabric)
+    for seed in seeds(file):
+        yield _with_enough_clients(msgspec.structs.replace(plan, seed=seed, **chaos), workloads)
 
 
 def _with_http_routing(workload: NamedWorkload, point: Point) -> NamedWorkload:

@@ -75,7 +75,7 @@ def _fit(step: Any, name: str, tolerance: Tolerance) -> Fitted:
         return Fitted(step, tuple(clipped))
     if most_down < 1 or set(getattr(model, "nodes", None) or ()) & set(ALL):
         return Fitted(None)
-    if step.max_affected is None or step.max_affected == "all" or step.max_affected > most_down:
+    if not isinstance(step.max_affected, int) or step.max_affected > most_down:
         step = step.model_copy(update={"max_affected": most_down})
         clipped.append(f"{name} to {most_down} down at once, since it claims to survive no more")
     return Fitted(step, tuple(clipped))

@@ -42,10 +42,10 @@ def _has_fault(step: Any) -> bool:
 
 def _of_other_steps(path: Path, step: Any) -> Iterator[Finding]:
     """Find keys that only another kind of step reads."""
-    if not _is_fault(step):
-        for key, value in (("allow_empty", step.allow_empty), ("with", step.with_)):
-            if value:
-                yield (*path, key), "it has no effect on a block or a wait; write it beside the fault"
+    if step.with_ and not _is_fault(step):
+        yield (*path, "with"), "it has no effect on a block or a wait; write it beside the fault"
+    if step.allow_empty and not _has_fault(step):
+        yield (*path, "allow_empty"), "it has no effect on a wait; write it beside the fault"
     for name in chosen(step, FAULTS):
         if isinstance(step.max_affected, int) and not (FAULTS[name].takes_down or issubclass(FAULTS[name], Rollout)):
             yield (*path, "max_affected"), f"the limit on servers that are down never skips {name}; leave this out"
@@ -80,8 +80,6 @@ def _of_delay(path: Path, step: Any) -> Iterator[Finding]:
     if not _has_fault(step) and not (path[-2] == "one_of" and step.wait is not None):
         yield path, "no step waits for this one, so it delays nothing; put it before a step in a sequence"
     for name in chosen(step, FAULTS):
-        if name == "restart" and step.until is not None:
-            yield (*path, "until"), "a restart ends after its `down`; to keep the servers down until then, use crash"
         for key, value in (("for", step.for_), ("until", step.until)):
             if value is not None and FAULTS[name].is_momentary:
                 yield (*path, key), f"{name} happens at once, and is not undone; leave {key} out"

@@ -15,7 +15,6 @@ from splitbrain.actors.settings import MS, SECOND, Settings, file_key
 from splitbrain.actors.workload import MAX_FINAL_READS as MAX_FINAL_READS
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.fault_groups import FAULT_PERIODS as FAULT_PERIODS
-from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.experiments.define.spec.fields import settings_model
@@ -45,7 +44,7 @@ from splitbrain.experiments.text.plurals import counted
 MAX_ALL_CLIENTS = 50_000_000  # of all workloads; 500 B
 MAX_OPERATIONS = 10_000_000_000  # implied by a workload's rate; 5 us or more
 MAX_ROUNDS = 1_000_000_000  # of a period, on all servers of a service or all clients of a closed loop; 10 to 50 us
-MAX_FAULT_ROUNDS = 500_000_000  # of a fault's period, or steps of a block; 35 to 90 us
+MAX_FAULT_ROUNDS = 500_000_000  # of a fault's period; 35 to 90 us
 MIN_LINK_BYTES_S = 1e-6  # of the fault `bandwidth`; below it a message of 10 kB takes more than 2^63 ns
 
 
@@ -127,9 +126,6 @@ def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Find
     yield from _of_closed_loops(file, length_ns, [step for _, step in steps])
     for path, step in steps:
         yield from _of_fault(path, step, length_ns)
-    for path, step in schedule.steps:
-        if step.one_of or step.sequence or step.together:
-            yield from _of_block(path, step, length_ns)
 
 
 def check_step_limits(
@@ -247,25 +243,3 @@ def _of_fault(path: Path, step: Any, length_ns: int) -> Iterator[Finding]:
         if rounds > MAX_FAULT_ROUNDS:
             key = file_key(FAULT_PERIODS[name][0])
             yield (*path, name, key), _too_short(period_ns, rounds, "the fault", MAX_FAULT_ROUNDS)
-
-
-def _of_block(path: Path, step: Any, length_ns: int) -> Iterator[Finding]:
-    """A block with too many steps before the run ends. Needed because MAX_INJECTIONS ignores `one_of`."""
-    steps, took_ns = _expanded_size(step, length_ns)
-    left_ns = max(0, length_ns - (step.at or 0))
-    steps = steps if took_ns < left_ns else steps * left_ns // max(1, took_ns)
-    if steps > MAX_FAULT_ROUNDS:
-        yield path, f"its repeats make {steps:,} steps; the limit is {MAX_FAULT_ROUNDS:,}, so repeat less often"
-
-
-def _expanded_size(step: Any, length_ns: int) -> tuple[int, int]:
-    """How many steps a step expands to, and about how long they take in ns. For `one_of`, the smallest branch."""
-    inside = [_expanded_size(child, length_ns) for child in step.sequence or step.together or step.one_of or ()]
-    if step.one_of:
-        steps, took_ns = min(inside)
-    elif inside:
-        steps, took_ns = sum(count for count, _ in inside), (sum if step.sequence else max)(ns for _, ns in inside)
-    else:
-        is_timed = step.until is None and not any(FAULTS[name].ends_with_its_moves for name in chosen(step, FAULTS))
-        steps, took_ns = 1, (step.wait or step.for_ or 0) if is_timed else length_ns
-    return steps * step.repeat, took_ns * step.repeat

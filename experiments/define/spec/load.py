@@ -22,7 +22,6 @@ from splitbrain.experiments.define.spec.command_line import designs_of, refusal
 from splitbrain.experiments.define.spec.document import Tree, text_of, tree_of
 from splitbrain.experiments.define.spec.fault_support import check_support
 from splitbrain.experiments.define.spec.file_model import MAX_MISTAKES, Unreadable
-from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.idle_settings import idle_settings
 from splitbrain.experiments.define.spec.kinds import Mistake
 from splitbrain.experiments.define.spec.limits import check_limits
@@ -31,7 +30,6 @@ from splitbrain.experiments.define.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.define.spec.order import check_order_fabric
 from splitbrain.experiments.define.spec.points import (
     BUILT_IN,
-    MAX_UNFOLDED,
     Combination,
     Swept,
     has_scenarios,
@@ -409,15 +407,4 @@ def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:
     seeds = [max(len(point.file.seed), point.file.repeat) for point in points]
     if sum(seeds) > MAX_RUNS:
         return [tree.problem(("repeat",), f"that makes {sum(seeds):,} runs; {MAX_RUNS:,} are allowed")]
-    steps = sum(count * _drawn_steps(point.file) for point, count in zip(points, seeds, strict=True) if count > 1)
-    if steps > MAX_UNFOLDED:
-        message = f"with one_of each run has its own steps, {steps:,} in all; {MAX_UNFOLDED:,} are allowed"
-        return [tree.problem(("repeat",), message)]
     return []
-
-
-def _drawn_steps(file: ExperimentFile) -> int:
-    """A lower bound on the steps that each seed's plan stores separately: 0 unless `one_of` draws steps by seed."""
-    steps = list(every_step(schedule_of(file)))
-    is_drawn = any(step.one_of and not step.redraw for _, step in steps)
-    return sum("one_of" not in path for path, _ in steps) if is_drawn else 0

@@ -77,9 +77,7 @@ _PRODUCTS = {
 }
 SIMILAR_SYSTEMS = {product: system for system, products in _PRODUCTS.items() for product in products.split()}
 """Well-known products and protocols, each with the built-in system that is most like it."""
-SKIPPED_SYNCS = (
-    "to skip syncs and then lose power, use the step {at: 5s, lost_writes: {nodes: all}, for: 5s, max_affected: all}"
-)
+SKIPPED_SYNCS = "to skip syncs and then lose power, use the step {at: 5s, lost_writes: {nodes: all}, for: 5s}"
 _SYNC_SWITCHES = frozenset(("fsync", "sync", "no_fsync", "no_sync", "skip_fsync", "unsafe_no_fsync", "durable"))
 LIKE = "like"
 SYSTEM_OF_PRODUCT = {"cassandra": "dynamo", "etcd": "raft"}

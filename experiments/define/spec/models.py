@@ -315,7 +315,8 @@ class ExperimentFile(FileModel):
     repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="the number of runs; their seeds count up")
     chaos: Any = key(default=[], description="what is broken, and when: steps, a named mix, or both and more")
     max_affected: AFFECTED = key(
-        default=None, description="servers that may be down at once, unless a step has its own limit; else a minority"
+        default=None,
+        description="servers that may be down at once; else a minority for random steps and rollouts",
     )
     order: list[OrderStepFile] | None = key(
         default=None,

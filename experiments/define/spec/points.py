@@ -27,7 +27,7 @@ FIXED = ("name", *FOLDED, "extends", "repeat", "seed", "expect", "claim", "size"
 TO_CHANGE_ONE = "to change one all the same, write variants.NAME."
 SET_BY_MATRIX = "the matrix sets it again; change the matrix, or leave it out with matrix=null"
 MAX_POINTS = 10_000
-MAX_UNFOLDED = 50_000_000  # values in all combinations, or drawn steps in all runs; some 500 bytes each
+MAX_UNFOLDED = 50_000_000  # values in all combinations; some 500 bytes each
 VARIANT = re.compile(r"(?=.{1,80}\Z)[A-Za-z](?:[A-Za-z0-9_.]|-(?=[A-Za-z0-9]))*")  # what an expectation can name
 
 Axis: TypeAlias = tuple[str, list[Tree]]

@@ -32,6 +32,8 @@ def _without(tree: Tree, parent: str, users_code: str) -> Tree:
         *_, owner, name = (parent, *key.split("."))
         if owner == "with" or "use" in tree.value:
             was_built_in = not re.search(rf"(?m)^\s+{re.escape(name)}\s*:", users_code)  # else it is the user's field
+        elif "one_of" in tree.value:
+            was_built_in = True
         else:
             was_built_in = owner == ROUTING or owner in SYSTEMS or owner in FAULTS or owner in WORKLOADS
         if not (was_built_in and _is_removed(name, value)):

@@ -7,9 +7,10 @@ from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import Annotated, Any
 
+from splitbrain.actors.removed_settings import removed_from
 from splitbrain.actors.settings import Unit
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.schedule import Step
+from splitbrain.chaos.schedule import MINORITY, Limit, Step
 from splitbrain.cluster.control import DuringCall
 from splitbrain.experiments.define.spec import quantities
 from splitbrain.experiments.define.spec.fields import UNIT_TYPES, Duration, keys_of, read_as, settings_model
@@ -94,9 +95,9 @@ def _until(value: Any) -> int | str | None:
 def _affected(value: Any) -> Any:
     if (beyond := Limits(le=quantities.MAX_WHOLE).out_of_range(value)) is not None:
         raise ValueError(beyond)
-    if value is None or value == "all" or (isinstance(value, int) and not isinstance(value, bool) and value >= 1):
+    if value in (None, "all", MINORITY) or (isinstance(value, int) and not isinstance(value, bool) and value >= 1):
         return value
-    raise ValueError(f"{shown(value)} is no limit; write a number of servers, or all")
+    raise ValueError(f"{shown(value)} is no limit; write a number of servers, minority or all")
 
 
 AFTER: Any = read_as(
@@ -113,8 +114,8 @@ UNTIL: Any = read_as(
 AFFECTED: Any = read_as(
     _affected,
     {
-        "anyOf": [{"type": "integer", "minimum": 1, "maximum": quantities.MAX_WHOLE}, {"enum": ["all"]}],
-        "description": "a whole number, or all",
+        "anyOf": [{"type": "integer", "minimum": 1, "maximum": quantities.MAX_WHOLE}, {"enum": [MINORITY, "all"]}],
+        "description": "a whole number, minority or all",
     },
 )
 TIME_OR_RANGE: Any = read_as(_time_or_range, kind_of(UNIT_TYPES[Unit.DURATION_RANGE]).schema({}))
@@ -176,7 +177,6 @@ STEP_KEYS: dict[str, Any] = {
         AFFECTED,
         key(default=None, description="servers that may be down at once; else as the file says"),
     ),
-    "redraw": (bool, key(default=False, description="with one_of: draw at each repetition, not once for the run")),
     "fault": (TEXT, key(default=None, description="a fault of your own: path/to/file.py:ClassName")),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="the settings of your fault")),
 }
@@ -186,7 +186,7 @@ MORE_STEP_KEYS = {
     "jitter": ("a time such as 150ms or 2s", "jitter: 2s", "with every: delay each injection by up to this, at random"),
     "sequence": ("a list of steps", "sequence: [{wait: 1s}, {crash: {nodes: n1}, for: 2s}]", "one after another"),
     "together": ("a list of steps", "together: [{wait: 3s}, {pause: {nodes: n1}}]", "at once, until all end"),
-    "one_of": ("a list of steps", "one_of: [{pause: {nodes: n1}}, {surge: {factor: 3}}]", "one, drawn by the seed"),
+    "one_of": ("a list of steps", "one_of: [{pause: {nodes: n1}}, {surge: {factor: 3}}]", "one, drawn each time"),
 }
 """Key -> (allowed values, example, purpose), for the keys that the model of a step adds to STEP_KEYS."""
 
@@ -205,6 +205,7 @@ def step_model() -> type[FileModel]:
     for block, description in blocks.items():
         fields[block] = (steps, key(default=None, min_length=1, max_length=MAX_STEPS, description=description))
     model: type[FileModel] = create_model("Step", STEP_KEYS | fields)
+    model.removed = removed_from(Step)
     return model
 
 
@@ -224,9 +225,11 @@ def jitter_of(step: Any) -> int | None:
     return value if isinstance(value, int) else None
 
 
-def servers_of(limit: int | str | None, servers: int) -> int | None:
-    """The number of servers that a value of `max_affected` allows; None if it is not set."""
-    return servers if limit == "all" else limit if isinstance(limit, int) else None
+def servers_of(limit: int | str | None, servers: int) -> Limit | None:
+    """A value of `max_affected` as a plan has it; None if it is not set."""
+    if isinstance(limit, str):
+        return servers if limit == "all" else MINORITY
+    return limit
 
 
 class SteadyFile(FileModel):

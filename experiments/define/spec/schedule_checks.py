@@ -59,6 +59,10 @@ _FOR_RACKS = {"region_outage": "crash: {{nodes: {}}}", "region_cut": "partition:
 REGION = re.compile(r"[a-z]+-[a-z]+-[0-9]")
 
 DURING_NEEDS_NODES = "during goes with a fault that names its nodes, such as power_loss: {nodes: leader}"
+RESTART_ENDS = (
+    "a restart ends after its `down`; write the time there, as in restart: {nodes: n1, down: 5s},"
+    " or write crash in place of restart"
+)
 LATER_CONDITION = (
     "when watches from the start of the run, so use it alone with a condition that first holds later, such as"
     " leader changes or crashes > 0, or put this step in a sequence, behind a fault that has until: and the condition"
@@ -159,7 +163,7 @@ def _injections(step: Any, duration_ns: int) -> int:
     every_ns = step.every or (step.random and step.random.between)
     times = _window_ns(step, duration_ns) // every_ns if every_ns else 1
     inside = sum(_injections(child, duration_ns) for child in (*(step.sequence or ()), *(step.together or ())))
-    if step.redraw and step.one_of:
+    if step.one_of:
         inside = max(_injections(child, duration_ns) for child in step.one_of)
     return int(min(times, step.count or times) * step.repeat * (inside or 1))
 
@@ -210,8 +214,6 @@ def _step(path: Path, step: Any, duration_ns: int, topology: Topology | None) ->
         hint = f"here are {' and '.join(given)}" if given else f"there are {', '.join(FAULTS)}"
         yield path, f"name exactly one fault, or one of {', '.join(BLOCKS)}; {hint}"
         return
-    if step.redraw and not step.one_of:
-        yield (*path, "redraw"), "redraw goes with one_of; write it beside that key, or leave it out"
     if given[0] in BLOCKS:
         if step.during:
             yield (*path, "during"), DURING_NEEDS_NODES
@@ -246,6 +248,11 @@ def _given(step: Any, key: str) -> bool:
 
 
 def _end(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
+    if chosen(step, ("restart",)):
+        for key, value in (("for", step.for_), ("until", step.until)):
+            if value is not None:
+                yield (*path, key), RESTART_ENDS
+        return
     if step.for_ is not None and earliest_ns(step.for_) > duration_ns:
         yield (*path, "for"), "the fault lasts longer than the run"
     if step.for_ == 0:

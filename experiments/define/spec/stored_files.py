@@ -1,7 +1,7 @@
 """Reads the experiment files that splitbrain stored: findings, plays, and the copies that runs and sweeps keep.
 
-They stay valid despite removed settings, blank keys and counts that are compared with shares, and run with today's
-emulator.
+They stay valid despite removed settings, blank keys, restarts with an end and counts that are compared with shares. They
+run with today's emulator.
 """
 
 import os
@@ -13,9 +13,10 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.chaos.schedule import MINORITY
 from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, REVISION_KEY, WITH_REMOVED_VALUES
 from splitbrain.experiments.define.spec import overrides
-from splitbrain.experiments.define.spec.document import Mark, Tree, parse, text_of
+from splitbrain.experiments.define.spec.document import Mark, Tree, parse, text_of, tree_of
 from splitbrain.experiments.define.spec.finding_header import has_fields, header_of
 from splitbrain.experiments.define.spec.old_findings import is_old_finding
 from splitbrain.experiments.define.spec.problem import Problem
@@ -24,6 +25,8 @@ from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.text.decoding import decode_json
 
 SWEEP_FILE = re.compile(r"s[0-9a-f]{8}\.yaml")
+LIMIT_KEY = "max_affected"
+LIMITS_ALL_STEPS = 9  # the last revision in which a minority was the limit of every step; its findings rely on that
 
 
 class _Plan(msgspec.Struct):
@@ -43,14 +46,21 @@ def read_experiment(path: Path) -> Tree:
     if (revision := _stored_revision(path, text)) is None:
         return tree
     from splitbrain.experiments.define.spec.removed_values import without_removed_values  # lazy: for stored files
+    from splitbrain.experiments.define.spec.restart_ends import without_restart_ends  # lazy: as above
 
     if (valid := without_removed_values(tree, path.parent)) != tree:
         tree, revision = valid, min(revision, WITH_REMOVED_VALUES)
+    document = tree.plain()
+    if (rewritten := without_restart_ends(document)) != document:
+        tree = tree_of(rewritten, str(path))
     if revision < REVISION or SWEEP_FILE.fullmatch(path.name):  # a sweep's copy does not tell its revision
         tree = _as_stored(tree)
     if revision == REVISION:
         return tree
     whole_file = Mark(str(path), 0)
+    is_finding = header_of(text) is not None or is_old_finding(text)
+    if is_finding and revision <= LIMITS_ALL_STEPS and "chaos" in tree.keys and LIMIT_KEY not in tree.keys:
+        tree = overrides.merged(tree, overrides.at_path(LIMIT_KEY, Tree(whole_file, MINORITY), whole_file))
     return overrides.merged(tree, overrides.at_path(REVISION_KEY, Tree(whole_file, revision), whole_file))
 
 

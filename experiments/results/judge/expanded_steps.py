@@ -20,6 +20,7 @@ class ExpandedStep(NamedTuple):
     keys: tuple[str, ...]  # those of the blocks, then its own
     repeats: int  # in one round of `top`
     is_by_chance: bool  # whether a draw decides on it, on a block around it, or on a step that `top` comes `after`
+    is_at_random_times: bool  # whether chance decides when `top` begins, or whether it does
 
     @property
     def key(self) -> str:
@@ -28,10 +29,6 @@ class ExpandedStep(NamedTuple):
     @property
     def top_key(self) -> str:
         return self.keys[0]
-
-    @property
-    def is_at_random_times(self) -> bool:
-        return self.is_by_chance and bool(self.top.between_ns or self.top.after)
 
     @property
     def rounds(self) -> int | None:
@@ -55,7 +52,8 @@ def expanded_steps(plan: Plan) -> list[ExpandedStep]:
         steps: list[ExpandedStep] = []
         for index, top in enumerate(plan.chaos):
             is_by_chance = not by_chance.isdisjoint(names_in(top.after))
-            steps += _within(ExpandedStep(top, top, "", (), 1, is_by_chance), top, index)
+            is_at_random_times = is_by_chance or bool(top.between_ns)
+            steps += _within(ExpandedStep(top, top, "", (), 1, is_by_chance, is_at_random_times), top, index)
         labels = {expanded.step.label for expanded in steps if expanded.is_by_chance and expanded.step.label}
         if labels == by_chance:
             return steps

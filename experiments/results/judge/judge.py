@@ -58,7 +58,7 @@ def judge_run(
     """Judge a recording by its plan. On a machine that was too small, metrics of performance count as ranges.
 
     A checker that an expectation names runs even if `check` doesn't list it, and is judged by that expectation alone;
-    every other one must find the run valid. If a fault hit no server, or an operator's command was not
+    every other one must find the run valid. If a step was not tested, or an operator's command was not
     carried out, the run did not test what it should. Then `schedule` is unknown, unless the file allows that.
     If a lost host took clients with it, `clients` is unknown, and so is every expectation that would pass.
 
@@ -77,8 +77,7 @@ def judge_run(
     given = {**stored, **known}
     computed = verdicts_of([name for name in names if name not in given], recording, views)
     verdicts = {name: given[name] if name in given else computed[name] for name in names}
-    remedies, client_notes = _client_advice(plan, recording)
-    if (unmet := schedule_verdict(recording, remedies, plan)) is not None:
+    if (unmet := schedule_verdict(recording, plan)) is not None:
         verdicts[SCHEDULE] = unmet
     lost = lost_clients(recording)
     if (unanswered := _clients_verdict(plan, recording, lost)) is not None:
@@ -97,7 +96,7 @@ def judge_run(
         metrics=metrics,
         expect=expected,
         ok=is_met and not check_errors(verdicts) and not metric_errors(no_value),
-        notes=(*client_notes, *filter(None, _notes(recording, measured, expected))),
+        notes=(*_client_notes(plan, recording), *filter(None, _notes(recording, measured, expected))),
         no_value=no_value,
         untested=_untested(plan, recording, verdicts),
         lost_clients=lost,
@@ -139,14 +138,13 @@ def _notes(recording: Recording, metrics: Mapping[str, float | None], expected: 
         yield from warm_up_notes(failed, recording, metrics)
 
 
-def _client_advice(plan: Plan, recording: Recording) -> tuple[dict[str, str], tuple[str, ...]]:
-    """The remedies by step, and the notes, that name what the `client` of a real server lacks."""
+def _client_notes(plan: Plan, recording: Recording) -> tuple[str, ...]:
+    """The notes that name what the `client` of a real server lacks."""
     if not kind_of(plan).has_containers:
-        return {}, ()
+        return ()
     from splitbrain.experiments.results.judge.client_advice import redirect_notes  # lazy: few runs have real servers
-    from splitbrain.experiments.results.judge.step_records import role_remedies  # lazy: as above
 
-    return role_remedies(plan, recording), redirect_notes(plan, recording)
+    return redirect_notes(plan, recording)
 
 
 def with_verdicts(judged: Judged, verdicts: Mapping[str, Verdict]) -> Judged:
@@ -168,8 +166,6 @@ def _untested(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict])
         from splitbrain.experiments.results.judge.untested_servers import with_count  # lazy: for servers
 
         clauses = (with_count(clause, recording) for clause in clauses)
-    if plan.chaos and plan.order is None and not recording.faults:
-        clauses = (*clauses, "no fault was injected")
     return (*clauses, *steps_left_out([plan]))
 
 

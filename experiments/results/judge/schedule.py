@@ -1,52 +1,61 @@
-"""Whether a schedule was carried out: its faults hit a server, and its commands were carried out."""
-
-from collections.abc import Mapping
-from types import MappingProxyType
+"""Whether a schedule was carried out: its steps were tested, and its commands were carried out."""
 
 from splitbrain.actors.real.events import ShellStarted
-from splitbrain.chaos.target_resolver import plain_reason
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.checkers.internal.commands import undone_commands
 from splitbrain.experiments.measure.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.recording import Recording, of_kinds
-from splitbrain.experiments.results.store.summary import CARRIED_OUT
+from splitbrain.experiments.results.judge.built_in_steps import has_built_in_steps
+from splitbrain.experiments.results.store.summary import CARRIED_OUT, TESTED, StepRecord
 
 
-def schedule_verdict(
-    recording: Recording, remedies: Mapping[str, str] = MappingProxyType({}), plan: Plan | None = None
-) -> Verdict | None:
+def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict | None:
     """The verdict on a schedule that was not carried out as written, so that the run did not test what it should.
 
     Args:
-        remedies: by the key of a step, where there is a better one than to allow its failure.
-        plan: if its steps are built in, the user can't allow their failure.
+        plan: without it, only commands are judged.
 
     Returns: unknown, with the first such step and the remedy; None if all steps ran or were allowed to fail.
     """
-    missed = [skipped for skipped in recording.skipped if skipped.error]
-    violations = [
-        Violation(
-            property="faults are injected",
-            text=f"{step.fault} at {step.planned_ns / 1e9:.3g} s hit nobody ({plain_reason(step)})",
-            time_ns=step.planned_ns,
-        )
-        for step in missed
-    ]
-    violations += _failed_shell_commands(recording)
     undone = [command for command in undone_commands(recording) if not command.may_be]
-    violations += (command.violation(CARRIED_OUT) for command in undone)
-    if not violations:
-        return None
-    from splitbrain.experiments.results.judge.built_in_steps import has_built_in_steps  # lazy: most schedules hold
+    violations = [*_failed_shell_commands(recording), *(command.violation(CARRIED_OUT) for command in undone)]
+    if violations:  # these say more than the records of their steps
+        if plan and has_built_in_steps(plan):  # the user can't edit those
+            return _unknown(violations, "")
+        time = "give it time, or, " if any(command.ignored for command in undone) else ""
+        return _unknown(violations, f"{time}to allow that, write allow_empty: true")
+    steps = _missing_steps(plan, recording) if plan and plan.chaos else []
+    return _unknown(list(map(_violation, steps)), steps[0].remedy) if steps else None
 
+
+def _unknown(violations: list[Violation], remedy: str) -> Verdict:
     more = f", and {len(violations) - 1} more" if len(violations) > 1 else ""
-    time = "give it time, or, " if any(command.ignored for command in undone) else ""
-    remedy = remedies.get(missed[0].key) if missed else None
-    if not remedy and not (plan and has_built_in_steps(plan)):
-        remedy = f"{time}to allow that, write allow_empty: true"
     reason = f"{violations[0].text}{more}" + (f"; {remedy}" if remedy else "")
     return Verdict(valid="unknown", checked=len(violations), reason=reason, violations=first_in_reason(violations))
+
+
+def _missing_steps(plan: Plan, recording: Recording) -> list[StepRecord]:
+    """The steps that the run should have tested, and did not."""
+    # Lazy: only runs with steps need these.
+    from splitbrain.experiments.measure.recording.fault_hits import hits
+    from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+    from splitbrain.experiments.results.judge.step_records import step_records
+
+    # Counting hits reads the whole history, and only a fault on disk calls is untested without any.
+    needs_hits = any(fault.is_on_disk_calls for fault in recording.faults)
+    counted = list(hits(before_final_wait(recording))) if needs_hits else []
+    untested = [step for step in step_records(plan, recording, counted) if step.is_untested]
+    # An order replaces the steps, and a built-in scenario is tried on every design, even on one that it can't hurt.
+    if untested and (plan.order is not None or has_built_in_steps(plan)):
+        without_target = {skip.fault for skip in recording.skipped if skip.error}
+        return [step for step in untested if step.fault in without_target]
+    return untested
+
+
+def _violation(step: StepRecord) -> Violation:
+    outcome = "hit nobody" if step.outcome == "hit nobody" else "was not tested"
+    return Violation(property=TESTED, text=f"{step.subject} {outcome} ({step.why})", time_ns=step.at_ns)
 
 
 def _failed_shell_commands(recording: Recording) -> list[Violation]:

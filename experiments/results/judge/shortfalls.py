@@ -67,7 +67,7 @@ def of_skip(skip: FaultSkipped) -> Shortfall:
         return Shortfall("never reached", None, plain_reason(skip), "change the condition, or give it more time")
     if skip.cause == "target" or skip.error:
         return Shortfall("hit nobody", skip.planned_ns, plain_reason(skip), ALLOW)
-    return Shortfall("skipped", skip.planned_ns, plain_reason(skip))
+    return Shortfall("skipped", skip.planned_ns, plain_reason(skip), ALLOW if skip.cause == "chance" else "")
 
 
 def longer_run(plan: Plan, needed_ns: int | None = None) -> str:

@@ -26,6 +26,7 @@ from splitbrain.experiments.results.judge.built_in_steps import has_built_in_ste
 from splitbrain.experiments.results.judge.expanded_steps import ExpandedStep, expanded_steps
 from splitbrain.experiments.results.judge.failed_starts import failed_start, stuck_servers
 from splitbrain.experiments.results.judge.shortfalls import ALLOW, Shortfall, of_injections, of_skip
+from splitbrain.experiments.results.judge.undrawn_steps import undrawn_keys
 from splitbrain.experiments.results.judge.unreached_steps import NO_TURN, missed_turns, why_unreached
 from splitbrain.experiments.results.judge.waiting_steps import awaited_by_steps
 from splitbrain.experiments.results.store.summary import StepRecord
@@ -57,20 +58,24 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
         from splitbrain.experiments.results.judge.unkeyed_steps import unkeyed_records  # lazy: few runs need it
 
         return unkeyed_records(plan, run)
-    steps = {expanded.key: expanded for expanded in expanded_steps(plan) if expanded.step.fault}
+    with_blocks = expanded_steps(plan)
+    steps = {expanded.key: expanded for expanded in with_blocks if expanded.step.fault}
     begun = {fault.key for fault in run.faults}
     settings = {key: _settings(expanded.step) for key, expanded in steps.items() if key in begun}
     turns_by_key = _turns_by_key(steps, run, of_injections(plan, run, hits, settings, stuck=stuck))
     injected_tops = {expanded.top_key for key, expanded in steps.items() if turns_by_key[key].injected}
     awaited = awaited_by_steps(plan, run, settings, stuck) if stuck else {}
-    missed, remedies, design = missed_turns(run), role_remedies(plan, run), _design(plan)
+    missed, remedies, design = missed_turns(run), _role_remedies(plan, run), _design(plan)
+    undrawn = undrawn_keys(with_blocks, plan, run, missed)
     records = []
     for key, expanded in steps.items():
         turns = turns_by_key[key]
         if turns.injected and (harmless := _unable_to_hurt(expanded.step, settings[key], design)):
             reported = harmless
         else:
-            unreached = why_unreached(expanded, plan, run, missed=missed, awaited=awaited.get(key, {}))
+            unreached = why_unreached(
+                expanded, plan, run, missed=missed, awaited=awaited.get(key, {}), is_undrawn=key in undrawn
+            )
             turn = _turn_to_report(turns, expanded.due, unreached)
             reported = turn._replace(remedy=_remedy(turn, expanded, remedies, plan))
         record = reported.as_record(
@@ -78,7 +83,9 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
             expanded.step.name,
             written=max(expanded.due, len(turns.outcomes)),
             injected=turns.injected,
-            is_optional=_is_optional(expanded, turns, reported, was_top_injected=expanded.top_key in injected_tops),
+            is_optional=_is_optional(
+                expanded, turns, reported, was_top_injected=expanded.top_key in injected_tops, is_undrawn=key in undrawn
+            ),
         )
         records.append(record)
     return tuple(records)
@@ -118,11 +125,14 @@ def _turn_to_report(turns: Turns, due: int, unreached: Shortfall) -> Shortfall:
     return next((turn for turn in turns.outcomes if turn != AS_WRITTEN), AS_WRITTEN)
 
 
-def _is_optional(expanded: ExpandedStep, turns: Turns, reported: Shortfall, *, was_top_injected: bool) -> bool:
+def _is_optional(
+    expanded: ExpandedStep, turns: Turns, reported: Shortfall, *, was_top_injected: bool, is_undrawn: bool
+) -> bool:
     """Whether the step may fall short without counting as not tested.
 
     Args:
         was_top_injected: whether any fault of its outermost block was injected, be it this step's or another's.
+        is_undrawn: whether chance has passed it over.
     """
     if reported.outcome == "unable to hurt":  # that lies in its settings, so chance is no excuse
         return expanded.step.allow_empty
@@ -132,7 +142,7 @@ def _is_optional(expanded: ExpandedStep, turns: Turns, reported: Shortfall, *, w
         return True
     if expanded.is_at_random_times and was_top_injected:  # a `random` step may skip some of its turns, but not all
         return True
-    return expanded.is_by_chance and not turns.shortfalls  # it need not be drawn, but once drawn it is due
+    return is_undrawn and not turns.shortfalls  # it need not be drawn, but once drawn it is due
 
 
 def _remedy(turn: Shortfall, expanded: ExpandedStep, of_roles: Mapping[str, str], plan: Plan) -> str:
@@ -142,7 +152,7 @@ def _remedy(turn: Shortfall, expanded: ExpandedStep, of_roles: Mapping[str, str]
     return remedy
 
 
-def role_remedies(plan: Plan, recording: Recording) -> dict[str, str]:
+def _role_remedies(plan: Plan, recording: Recording) -> dict[str, str]:
     """By the key of each step that was skipped for want of a leader that no real server reports."""
     skipped = {skip.key for skip in recording.skipped if skip.cause in ("target", "unseen")}
     if not skipped or all(part.system.name != "server" for part in plan.parts) or failed_start(recording):

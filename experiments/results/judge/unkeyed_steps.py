@@ -20,7 +20,7 @@ def unkeyed_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
     for expanded in steps:
         fault, is_optional = expanded.step.name, _may_fall_short(expanded)
         if expanded.step.fault and fault not in named:
-            why = why_unreached(expanded, plan, recording, missed={}, awaited={})
+            why = why_unreached(expanded, plan, recording, missed={}, awaited={}, is_undrawn=expanded.is_by_chance)
             records.append(
                 why.as_record(expanded.place, fault, written=expanded.due, injected=0, is_optional=is_optional)
             )

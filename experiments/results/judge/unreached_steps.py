@@ -24,13 +24,20 @@ def missed_turns(recording: Recording) -> dict[str, FaultSkipped]:
 
 
 def why_unreached(
-    expanded: ExpandedStep, plan: Plan, recording: Recording, *, missed: Mapping[str, FaultSkipped], awaited: Stuck
+    expanded: ExpandedStep,
+    plan: Plan,
+    recording: Recording,
+    *,
+    missed: Mapping[str, FaultSkipped],
+    awaited: Stuck,
+    is_undrawn: bool,
 ) -> Shortfall:
     """The first reason that applies. Each comes before those whose words or remedy would mislead in its case.
 
     Args:
         missed: the run's `missed_turns`.
         awaited: the stuck servers for which this step has waited.
+        is_undrawn: whether chance has passed it over.
     """
     at_ns = expanded.step.at_ns if expanded.repeats == 1 else None
     # A run that did not begin explains all else, even a condition that was never seen.
@@ -44,15 +51,16 @@ def why_unreached(
     if any(of_kinds(recording.events, RunStopped)):
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     # The reasons below suppose that the turn was sure to come.
-    if expanded.is_by_chance:
-        return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
+    if is_undrawn or expanded.is_at_random_times:
+        remedy = "write a shorter between, or allow_empty: true" if expanded.top.between_ns else ""
+        return Shortfall("never reached", at_ns, "it was not drawn before the run ended", remedy)
     # Neither remedy below brings a server back. A step that is set after the end needs a longer run in any case.
     if awaited and (expanded.top.at_ns or 0) < plan.duration_ns:
         return Shortfall("never reached", at_ns, why_stuck(recording, awaited))
     # A longer run need not make a condition come true again.
     if expanded.top.when and (rounds := expanded.top.count or 1) > 1:
         why = f"the run ended before {counted(rounds, 'round')} of when: {expanded.top.when}"
-        return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")
+        return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true")
     was_interrupted = recording.end_ns < plan.duration_ns
     remedy = "" if was_interrupted else longer_run(plan)
     return Shortfall("never reached", at_ns, "the run ended before its turn", remedy)

@@ -10,10 +10,12 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store.harms import Impact, exits_by_key
 from splitbrain.experiments.results.store.timeline import Timeline, UserTimeline
+from splitbrain.experiments.text.plurals import counted
 
 FORMAT = 1
 SCHEDULE = "schedule"  # the verdict of a run whose schedule was not carried out
 CARRIED_OUT = "commands are carried out"  # the property that a command of that schedule breaks if it is not done
+TESTED = "steps are tested"  # the property that a step of that schedule breaks if its record is untested
 OTHER_ERRORS, NEVER_SENT = "other errors", "never sent"
 CONTRACT = (
     "run",
@@ -251,12 +253,15 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def beside_harms(self) -> Summary:
-        """For a view with a table of harms: the verdict on the schedule does not repeat a command's outcome."""
+        """For a view with a table of harms: the verdict on the schedule does not repeat what that says of a step."""
         verdict = self.verdicts.get(SCHEDULE)
-        if verdict is None or not verdict.violations or verdict.violations[0].property != CARRIED_OUT:
+        if verdict is None or not verdict.violations:
             return self
+        if verdict.violations[0].property == TESTED:
+            short = replace(verdict, reason=f"{counted(verdict.checked, 'step')} not tested")
+            return replace(self, verdicts=self.verdicts | {SCHEDULE: short})
         steps = [step for step in (self.effects or Effects()).steps_with_undone_commands if step.is_untested]
-        if not steps:
+        if verdict.violations[0].property != CARRIED_OUT or not steps:
             return self
         first = min(steps, key=lambda step: step.at_ns or 0)
         more = f", and {len(steps) - 1} more" if len(steps) > 1 else ""

@@ -5,6 +5,7 @@ from random import Random
 from typing import Any
 
 from splitbrain.actors.settings import MS
+from splitbrain.chaos.schedule import MINORITY
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.define.spec.setting_text import duration_text
 
@@ -43,7 +44,8 @@ def _fault(name: str, servers: int, rng: Random) -> dict[str, Any] | None:
     """One fault of a nemesis; None for a partition of a single server."""
     if name not in PARTITIONS:
         targets = ("random", "random majority", "all", *(("random minority",) if servers > 2 else ()))
-        return {name: {"nodes": rng.choice(targets)}}
+        # Another nemesis may have taken servers down already.
+        return {name: {"nodes": rng.choice(targets)}, "max_affected": MINORITY, "allow_empty": True}
     if servers == 1:
         return None
     if name == "one-way":

@@ -19,7 +19,6 @@ EXAMPLES = {
     "duration": "60s",
     "warm_up": "5s",
     "max_affected": "all",
-    "redraw": "true",
     "seed": "7",
     "repeat": "5",
     "chaos": "[{at: 10s, partition: {isolate: leader}, for: 5s}]",

@@ -75,7 +75,7 @@ def _products() -> Iterator[tuple[str, int | str]]:
         f"rounds of a system: servers x the run's length / a period ({periods} of a forwarder)",
         limits.MAX_ROUNDS,
     )
-    yield f"rounds of {', '.join(limits.FAULT_PERIODS)} while it lasts; steps of a block", limits.MAX_FAULT_ROUNDS
+    yield f"rounds of {', '.join(limits.FAULT_PERIODS)} while it lasts", limits.MAX_FAULT_ROUNDS
     yield "`rate` of the fault bandwidth", f"at least {limits.MIN_LINK_BYTES_S:f} B/s"
     yield "injections of a run", MAX_INJECTIONS
 
@@ -92,7 +92,7 @@ def _file_limits() -> Iterator[tuple[str, int]]:
     yield "`repeat`, `--repeat`", models.MAX_REPEATS
     yield "combinations of variants and matrix; points of a sweep", points.MAX_POINTS
     yield "runs of a file, a sweep or a stored group", load.MAX_RUNS
-    yield "values of all combinations; with `one_of`, steps of all runs", points.MAX_UNFOLDED
+    yield "values of all combinations", points.MAX_UNFOLDED
     yield "bytes of a file", document.MAX_BYTES
     yield "values of a file, with aliases expanded", document.MAX_VALUES
     yield "depth of its values", document.MAX_DEPTH

@@ -114,14 +114,14 @@ def test_the_runs_of_all_variants_count_towards_the_limit():
         with_seeds([replace(PLAN, variant=name) for name in "xy"], first=None, count=50_001)
 
 
-def test_a_group_runs_beside_a_folder_of_its_name_and_warns_that_it_draws_no_new_steps(tmp_path, monkeypatch):
+def test_a_group_runs_beside_a_folder_of_its_name(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("main").mkdir()
     Path("drawn.yaml").write_text(DRAWN)
     command("run", "drawn.yaml", "--jobs", 1, store=tmp_path / "runs")
     command("tag", "@last-group", "main", store=tmp_path / "runs")
     again = command("run", "main", "--repeat", 3, "--jobs", 1, store=tmp_path / "runs")
-    assert (again.code, "no `one_of` is drawn again" in again.err) == (0, True)
+    assert again.code == 0
 
 
 def test_the_command_runs_each_side_with_its_own_code_and_leaves_the_earlier_runs(tmp_path):

@@ -99,7 +99,9 @@ def test_pauses_and_cuts_get_the_same_scenarios(step, fault, like):
 def test_a_fault_that_loses_data_is_aimed_but_keeps_the_limit_on_servers_that_are_down(step):
     assert scenarios(step, "wipe") == scenarios(step, "crash") - {"all_down", "late_return"}
     swarm = swarm_with(ETCD, step("wipe"))
-    assert "max_affected" not in json.dumps([draw_document(swarm, seed) for seed in range(25)])
+    documents = [draw_document(swarm, seed) for seed in range(25)]
+    assert {document["max_affected"] for document in documents} == {"minority"}
+    assert "max_affected" not in json.dumps([document["chaos"] for document in documents])
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ def test_reads_that_were_still_open_have_not_failed():
 
 
 def test_a_run_whose_checks_do_not_use_the_reads_has_the_note_and_stays_ok(tmp_path):
-    plan = replace(plans_of(tmp_path)[0], check=(), expect=())
+    plan = replace(plans_of(tmp_path)[0], check=(), expect=(), chaos=())
     judged = judge_run(plan, with_answers((), (), None))
     assert judged.ok
     assert "the final read at n2 failed (timed-out)" in judged.notes

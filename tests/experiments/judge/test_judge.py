@@ -33,7 +33,7 @@ def _checkers(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def plan(tmp_path: Path) -> Plan:
-    return msgspec.structs.replace(plans_of(tmp_path)[0], check=(), expect=())
+    return msgspec.structs.replace(plans_of(tmp_path)[0], check=(), expect=(), chaos=())
 
 
 def recording(oks: int = 3) -> Recording:

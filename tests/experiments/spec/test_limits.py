@@ -157,8 +157,8 @@ def test_a_key_has_only_the_general_limit_if_it_is_known_to_cost_nothing() -> No
          6, "chaos[0].configure.to", "tokens: with 1,000,000,000, tokens x servers"),
         ({"chaos": [{"at": "0s", "clock_strobe": {"nodes": "n1", "by": "1s", "time": "1ns"}}]}, 6,
          "chaos[0].clock_strobe.time", "2,000,000,000 rounds"),
-        ({"chaos": [{"at": "1s", "repeat": 10**5, "one_of": [{"repeat": 10**5, "wait": "0s"}]}]}, 6, "chaos[0]",
-         "10,000,000,000 steps"),
+        ({"chaos": [{"at": "1s", "repeat": 10**5, "one_of": [{"repeat": 10**5, "wait": "0s"}]}]}, 6, "chaos",
+         "10,000,000,000 injections"),
         ({"system": "dynamo", "matrix": {"system.dynamo.tokens": [1, 10**9]}}, 6, "system.dynamo.tokens", "the limit"),
     ],
 )  # fmt: skip
@@ -181,7 +181,6 @@ def test_what_is_too_large_is_refused_with_its_line(changes: dict[str, Any], lin
          "chaos": [{"at": "0s", "slow_client": {"time": "1h"}}]},
         {"cluster": {"nodes": 3, "bandwidth": "999999999999999999TB/ms"}},
         {"duration": "366d", "workload": {"register": {"rate": "1/s"}}},
-        {"chaos": [{"at": "1s", "repeat": 10**5, "one_of": [{"repeat": 10**5, "wait": "1s"}]}]},
     ],
 )  # fmt: skip
 def test_what_a_machine_can_finish_is_valid(changes: dict[str, Any]) -> None:

@@ -322,7 +322,6 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
 @pytest.mark.parametrize(
     ("changes", "path", "says"),
     [
-        ({"chaos": "[{at: 10s, crash: {nodes: n1}}]"}, "chaos[0]", "never injected"),
         ({"chaos": "[{at: 8s, crash: {nodes: n1}, for: 5s}]"}, "chaos[0].for", "the run ends first"),
         ({"chaos": "[{every: 2s, crash: {nodes: n1}, for: 3s}]"}, "chaos[0].for", "before it has healed"),
         (

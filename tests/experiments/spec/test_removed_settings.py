@@ -11,12 +11,14 @@ from support.command import splitbrain
 from splitbrain.actors.removed_settings import ALWAYS, REMOVED, class_name, without_removed
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.rollout import Rollout
+from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.define.plan.plan import decode, encode
 from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of, header_of
+from splitbrain.experiments.define.spec.schedule import step_model
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.upgrade import is_plan_current
@@ -72,7 +74,7 @@ def test_a_class_takes_only_the_fixed_value_of_its_removed_settings(owner):
         assert ALWAYS[name] is always
         for value, errors in ((always, 0), (not always, 1), ("yes", 1)):
             mistakes = []
-            settings_model(kind).read({name: value}, (), mistakes)
+            (step_model() if kind is Step else settings_model(kind)).read({name: value}, (), mistakes)
             assert sum(mistake.path == (name,) for mistake in mistakes) == errors
 
 

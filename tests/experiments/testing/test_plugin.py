@@ -56,8 +56,8 @@ def test_a_pass_says_what_it_left_untested(tmp_path):
     )
     out = run_pytest(tmp_path).stdout
     assert re.search("test_mix.py::test_it: untested: .*the mix left out", out), out
-    assert re.search("test_idle: untested: .*no fault was injected", out), out
-    assert re.search("test_idle: note: not tested: crash: never seen: term > 99", out), out
+    assert "1 failed, 1 passed" in out, out
+    assert "crash was not tested (never seen: term > 99)" in out, out
 
 
 def test_failures_read_like_those_of_pytest(tmp_path):

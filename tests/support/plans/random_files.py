@@ -228,7 +228,7 @@ def _step(draw: Random, document: Document, fault: str) -> Document:
     if fault == "configure":
         (system,) = document["system"]
         what[fault]["setting"] = draw.choice(_counts(system) or ["none"])
-    if not FAULTS[fault].is_momentary and draw.random() < 0.8:
+    if not FAULTS[fault].is_momentary and draw.random() < 0.8 and fault != "restart":
         what["for"] = _time_or_range(draw, 20, 500)
     if draw.random() < 0.5:
         what["allow_empty"] = True

@@ -60,7 +60,7 @@ def _inject(sim: Simulation, draw: Random) -> splitbrain.InjectedFault:
         {"until": f"{sim.now_ns // 1_000_000 + draw.randrange(1, 300)}ms"},
         {"until": draw.choice(("leader elected", "node crashes"))},
     )
-    return sim.inject(fault, **keys, **draw.choice(ends))
+    return sim.inject(fault, **keys, **draw.choice(ends[:1] if fault == "restart" else ends))
 
 
 def spoil(value: Any, depth: int = 6) -> None:

@@ -5,6 +5,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from splitbrain.chaos.schedule import steps_in_turn
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.judge.claims import JudgedClaim
 from splitbrain.experiments.results.opening import open_run
@@ -33,7 +34,10 @@ def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
 
 def hidden_cause(plan: Plan) -> str:
     """The label, in the fault schedule, of the cause that the seed drew. The diagnosis does not see it."""
-    return plan.chaos[0].sequence[0].label if plan.chaos else NONE
+    if not plan.chaos:
+        return NONE
+    (cause,) = steps_in_turn(plan.chaos[0], seed=plan.seed, draw="0")
+    return cause.label
 
 
 def _judged(claim: str, says: str, right: Sequence[bool]) -> JudgedClaim:

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.chaos.schedule import MINORITY
 from splitbrain.chaos.tolerance import restricts_faults
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.streams import stream
@@ -33,6 +34,7 @@ from splitbrain.experiments.define.spec.parts import kind_in, system_of, systems
 from splitbrain.experiments.define.spec.points import combinations, has_scenarios, variant_names
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.define.spec.products import pasted
+from splitbrain.experiments.define.spec.restart_ends import without_restart_ends
 from splitbrain.experiments.define.spec.service_roles import service_roles
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure import expect
@@ -360,6 +362,8 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
         space = space._replace(duration_ns=draw_load(space, document, seed))
     steps = draw_chaos(space.sized_as(document), seed, servers=server_names(document))
     document["chaos"] = fitted_steps(space, document, steps, copy.deepcopy(space.requests))
+    if document.get("max_affected") is None:  # chance has chosen these steps, even those that name their targets
+        document["max_affected"] = MINORITY
     return document
 
 
@@ -370,7 +374,7 @@ def fitted_steps(
     requests: Iterable[dict[str, Any]] = (),
 ) -> list[dict[str, Any]]:
     """Drawn steps as a file has them, within what the document's systems allow, and then the file's requests."""
-    steps = map(as_written, drawn)
+    steps = without_restart_ends(list(map(as_written, drawn)))
     if all(party.servers < 3 for party in services_in(document)):
         steps = map(_without_minority, steps)
     systems = [party.system for party in services_in(document)] if space.is_bounded else []

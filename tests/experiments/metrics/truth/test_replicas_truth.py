@@ -151,7 +151,7 @@ def test_a_server_that_restarts_learns_of_an_old_crash_late_and_is_left_out():
                 first_ms.setdefault((observer, health), spied.now_ns / MS - 100)
             false.update((observer, node) for node in actors if node and actor.record_of(node).health == DEAD)
 
-    chaos = [{"at": "100ms", "crash": {"nodes": "a1"}}, {"at": "1500ms", "restart": {"nodes": "a2"}, "for": "1ms"}]
+    chaos = [{"at": "100ms", "crash": {"nodes": "a1"}}, {"at": "1500ms", "restart": {"nodes": "a2", "down": "1ms"}}]
     settings = {"probe_every": "50ms", "probe_timeout": "20ms", "suspicion_periods": 1, "anti_entropy": "none"}
     metrics = spied.run(stores(settings, chaos, nodes=4, workload={"rate": "5/s"}, duration="2s"), each_ms=look)
     assert metrics["death_suspected_mean_ms"] == pytest.approx(first_ms["suspected"], abs=2)

@@ -1,4 +1,4 @@
-"""`one_of` with `redraw` draws at each repetition, and all readers of a schedule agree on the draws."""
+"""`one_of` draws at each repetition, and all readers of a schedule agree on the draws."""
 
 import msgspec
 import pytest
@@ -6,8 +6,6 @@ import pytest
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.timeline import bars
 from splitbrain.experiments.define.spec import InvalidFile
-from splitbrain.experiments.define.spec.idle_steps import idle_steps
-from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.tools.search.counterexample.omissions import without
@@ -15,7 +13,7 @@ from splitbrain.experiments.tools.search.counterexample.resolve import explicit_
 
 LENGTHS = {"crash": "20ms", "pause": "30ms", "kill": "40ms"}
 CHOICE = {"one_of": [{fault: {"nodes": "random"}, "for": length} for fault, length in LENGTHS.items()]}
-NEMESIS = {"every": "100ms", "redraw": True, **CHOICE}
+NEMESIS = {"every": "100ms", **CHOICE}
 
 
 def document(*steps):
@@ -38,8 +36,8 @@ def faults(plan):
     "step",
     [
         NEMESIS,
-        {"at": "1s", "repeat": 39, "redraw": True, **CHOICE},
-        {"every": "100ms", "together": [{"redraw": True, **CHOICE}]},
+        {"at": "1s", "repeat": 39, **CHOICE},
+        {"every": "100ms", "together": [CHOICE]},
     ],
 )
 def test_each_repetition_draws_one_step_by_the_seed(step):
@@ -60,33 +58,12 @@ def test_all_readers_agree_with_the_run(seed):
     assert faults(no_crash) == [record for record in run if record[0] != "crash"]
 
 
-@pytest.mark.parametrize(
-    "steps",
-    [
-        [{"at": "1s", **CHOICE}],
-        [{"at": "1s", "repeat": 2, **CHOICE}],
-        [{"at": "1s", "repeat": 2, "sequence": [CHOICE]}],
-        [{"every": "1s", **CHOICE}],
-        [{"every": "2s", **CHOICE}],
-        [{"every": "1s", "count": 1, **CHOICE}],
-        [{"random": {"between": "200ms"}, **CHOICE}],
-        [{"when": "leader elected", **CHOICE}],
-        [{"name": "first", "every": "1s", "wait": "1ms"}, {"after": "first", **CHOICE}],
-        [{"name": "first", "at": "1s", "repeat": 2, "wait": "1ms"}, {"after": "first", **CHOICE}],
-    ],
-)
-def test_a_choice_for_the_whole_run_is_warned_of_if_it_repeats(steps):
-    file = document(*steps)
-    kinds = [fault for fault, *_ in faults(plan_of(file))]
-    warns = any("redraw: true" in text for _, text, _ in idle_steps(file_model().model_validate(file)))
-    assert (len(set(kinds)), warns) == (1, len(kinds) > 1)
+def test_a_step_after_another_is_drawn_each_time():
+    file = document({"name": "first", "every": "100ms", "wait": "1ms"}, {"after": "first", **CHOICE})
+    assert {fault for fault, *_ in faults(plan_of(file))} == set(LENGTHS)
 
 
-@pytest.mark.parametrize("redraw", [True, False])
-def test_either_value_ends_the_warning(redraw):
-    assert not list(idle_steps(file_model().model_validate(document(NEMESIS | {"redraw": redraw}))))
-
-
-def test_redraw_needs_one_of():
-    with pytest.raises(InvalidFile, match="redraw goes with one_of"):
-        plan_of(document({"every": "1s", "redraw": True, "sequence": [CHOICE]}))
+def test_a_file_may_still_say_that_it_is_drawn_each_time():
+    assert plan_of(document(NEMESIS | {"redraw": True})) == plan_of(document(NEMESIS))
+    with pytest.raises(InvalidFile, match="removed, and is always true"):
+        plan_of(document(NEMESIS | {"redraw": False}))
