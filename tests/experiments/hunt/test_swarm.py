@@ -64,6 +64,11 @@ def test_every_drawn_document_is_one_run(name: str, seed: int) -> None:
     assert not {"hunt", "variants", "matrix"} & set(document)
 
 
+def _with_downtime(step: dict[str, Any]) -> dict[str, Any]:
+    """A restart lasts for its `down`."""
+    return step | {"for": step["restart"].get("down", "100ms")} if "restart" in step else step
+
+
 @pytest.mark.parametrize("name", HUNTED)
 @settings(deadline=None, max_examples=60)
 @given(seed=SEEDS)
@@ -72,10 +77,11 @@ def test_nothing_but_what_is_outside_the_core_lasts_into_the_calm(name: str, see
     document = draw_document(swarm, seed)
     calm_ns = duration_ns(draw_document(swarm, seed, calm=False)["duration"])
     lasting, waited_ns = [], 0
-    for step in document["chaos"]:
+    for step in map(_with_downtime, document["chaos"]):
         fault = next((key for key in step if key in FAULTS), None)
         if fault is None and "at" in step:
-            lasts_ns = sum(duration_ns(one.get("wait", one.get("for", "0s"))) for one in step["sequence"])
+            inner_steps = map(_with_downtime, step["sequence"])
+            lasts_ns = sum(duration_ns(one.get("wait", one.get("for", "0s"))) for one in inner_steps)
             assert duration_ns(step["at"]) + step.get("repeat", 1) * lasts_ns <= calm_ns
         elif fault is None:
             assert duration_ns(step["timeout"]) < calm_ns
