@@ -1,7 +1,7 @@
 """Reads the experiment files that splitbrain stored: findings, plays, and the copies that runs and sweeps keep.
 
-They stay valid despite removed settings, blank keys, restarts with an end and counts that are compared with shares. They
-run with today's emulator.
+They stay valid despite removed settings, blank keys, restarts with an end and counts that are compared with shares.
+They run with today's emulator.
 """
 
 import os
