@@ -15,6 +15,7 @@ from splitbrain.actors.final_reads import FinalReadsLeft, OperationsEnded, Start
 from splitbrain.actors.history import Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.preload import KeysUnwritten, SkipUnwritten
+from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.agenda import At, TaskSteps, Until
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.key_rotation import KeyRotation
@@ -22,6 +23,8 @@ from splitbrain.chaos.schedule import NEVER_NS
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.journal import FinalPhaseEntered
 
+SHORTEST_DEFAULT_WAIT_NS = 10 * SECOND  # real servers, programs and most classes don't declare how long they need
+LONGEST_DEFAULT_WAIT_NS = 120 * SECOND  # hourly repairs must not make a run last for hours; a loss is then unknown
 KEYS_PER_TIMEOUT = 50  # preloaded ones; the default time-out has room for their reads by one client across an ocean
 
 

@@ -17,6 +17,7 @@ from typing import Any, ClassVar, Literal, NamedTuple
 from splitbrain.actors.caller import FOREVER
 from splitbrain.actors.events.streams import Drained
 from splitbrain.actors.flow import Busy, Refused
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.services.rows import Name, RowsService, RowsSettings, answer_row
 from splitbrain.actors.settings import SECOND, DurationNs
@@ -71,6 +72,12 @@ class Queue(RowsService):
         return (
             () if settings.effects == "inbox" else (settings.effects,)
         )  # the default, `inbox`, is needed only if clients read
+
+    @classmethod
+    def settle_times(cls, settings: QueueSettings, duration_ns: int) -> SettleTimes:
+        """A message whose receiver has crashed stays hidden, and then waits for the next receive."""
+        received_again_ns = settings.visibility_ns + 2 * settings.wait_ns
+        return super().settle_times(settings, duration_ns).at_least(SettleTimes(after_fault_ns=received_again_ns))
 
     def start(self) -> None:
         """Load the messages. Those received before the restart are hidden as if they had been received now."""

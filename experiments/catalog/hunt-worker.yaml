@@ -3,7 +3,7 @@
 name: hunt-worker
 description: >-
   Can faults make a worker between two logs lose or repeat a record (check: delivered)? Use `splitbrain hunt` to find
-  out. A plain run may fail without a bug: it ends amid faults, with records still on their way (undelivered).
+  out.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s}}

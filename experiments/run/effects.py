@@ -74,7 +74,6 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
                 asked=recovery.asked,
                 messages=each.messages,
                 operations=each.operations,
-                cut_short=recovery.cut_short,
                 label=labels.get(fault.number, ""),
             )
             for fault, recovery, each in rows

@@ -7,7 +7,6 @@ from support.command import splitbrain, write
 from support.plans.small import plans_of
 
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.overview.caveats import HIDDEN_LOSSES
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables.markdown import markdown_lines
@@ -19,7 +18,7 @@ cluster: {nodes: 3}
 system: {dynamo: {n: 3, r: 2, w: 2, storage: memory}}
 duration: 3s
 chaos: [{at: 1s, for: 200ms, kill: {nodes: all}}]
-final: {wait: 1s}
+final: {}
 """
 REGISTER = "workload: {register: {rate: 50/s, keys: 2}}\n"
 VARIANTS = """\
@@ -63,18 +62,15 @@ def test_the_cell_is_not_blank_beside_other_designs(designs):
     assert "no loss found" in "".join(markdown_lines(table))
 
 
-def test_the_expectation_passes_and_its_line_has_the_reservation(tmp_path):
+def test_a_limit_on_losses_is_unknown_and_every_view_gives_the_remedy(tmp_path):
     ran = splitbrain("run", write(tmp_path, WIPED + REGISTER + "expect: [writes_lost == 0]"), store=tmp_path)
-    assert ran.code == 0
+    assert ran.code == 1
     assert "no loss found" in ran.out
-    assert MAY_HIDE in ran.out
-    assert "lost or lagging writes is 0: passed, but a register can hide a loss" in ran.out
-    assert "none found" in ran.out
-    assert HIDDEN_LOSSES in " ".join(splitbrain("show", store=tmp_path).out.split())
+    assert "writes_lost == 0 is unknown" in ran.out
     splitbrain("report", "--out", tmp_path / "page.html", store=tmp_path)
     page = html.unescape((tmp_path / "page.html").read_text())
-    assert MAY_HIDE in page
-    assert HIDDEN_LOSSES in page
+    for text in (ran.out, splitbrain("show", store=tmp_path).out, page):
+        assert "use the workload `set`" in " ".join(text.split())
 
 
 def test_a_table_of_scenarios_has_the_line_too(tmp_path):

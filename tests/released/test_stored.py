@@ -21,6 +21,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.define.plan.code_digest import syntax_of
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.finding_header import header_of
+from splitbrain.experiments.measure.checkers.table import judges_losses
 from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.results.store.user_code import kept_code
 
@@ -155,6 +156,9 @@ def test_a_run_is_judged_again(folder, expected):
     run = splitbrain.load_run(folder)
     verdicts = judge_run(run.stored.plan, run.recording()).verdicts
     expected = {"verdicts": expected["verdicts"] | CORRECTED.get(folder.name.rpartition("-")[2], {})}
+    if run.stored.plan.final is None:  # without final reads, a check of losses can't pass
+        passed = [name for name, valid in expected["verdicts"].items() if valid is True]
+        expected["verdicts"] |= dict.fromkeys(filter(judges_losses, passed), "unknown")
     assert {name: verdict.valid for name, verdict in verdicts.items() if name in expected["verdicts"]} == expected[
         "verdicts"
     ]

@@ -16,6 +16,7 @@ from typing import Any, ClassVar, Literal
 
 from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.flow import Failed, Refused
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.message import Event, Value
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.consumer import Consumer, GroupSettings, Record
@@ -58,6 +59,13 @@ class Worker(Service):
     @classmethod
     def needs_services(cls, settings: WorkerSettings) -> tuple[str, ...]:
         return settings.log, settings.to, KEEPER
+
+    @classmethod
+    def settle_times(cls, settings: WorkerSettings, duration_ns: int) -> SettleTimes:
+        """The partitions of a crashed member wait until its session ends. Heartbeats then hand them to the others."""
+        group = settings.group
+        handed_over_ns = (group.session_ns + 3 * group.heartbeat_ns) // group.faster
+        return super().settle_times(settings, duration_ns).at_least(SettleTimes(after_fault_ns=handed_over_ns))
 
     def start(self) -> None:
         log, commit = self.settings.log, self.settings.commit

@@ -9,7 +9,6 @@ import msgspec
 from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.routing import routing_of
 from splitbrain.actors.settings import planned_values
-from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.topology import ALONE, Topology
 from splitbrain.experiments.define.plan import (
@@ -30,7 +29,7 @@ from splitbrain.experiments.define.spec import Point, Spec
 from splitbrain.experiments.define.spec.fields import values_of_keys
 from splitbrain.experiments.define.spec.limits import MAX_ALL_CLIENTS
 from splitbrain.experiments.define.spec.messages import LIKE
-from splitbrain.experiments.define.spec.models import CLUSTER_OTHERWISE, ExperimentFile, FinalFile, checks_of
+from splitbrain.experiments.define.spec.models import CLUSTER_OTHERWISE, ExperimentFile, checks_of
 from splitbrain.experiments.define.spec.order import order_of
 from splitbrain.experiments.define.spec.own_functions import meters_in, metrics_in
 from splitbrain.experiments.define.spec.parts import (
@@ -80,7 +79,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         seed=0,
         duration_ns=file.duration,
         warm_up_ns=file.warm_up,
-        final=_final(file),
+        final=final_of(file),
         cluster=cluster_plan(file),
         system=system_plan(next(iter(_resolved_systems(file).values()))),
         services=service_plans(file),
@@ -158,15 +157,6 @@ def _with_enough_clients(plan: Plan, workloads: list[NamedWorkload]) -> Plan:
             settings = parts[index].settings | {"clients": min(clients, MAX_ALL_CLIENTS // len(workloads))}
             parts[index] = msgspec.structs.replace(parts[index], settings=settings)
     return msgspec.structs.replace(plan, workloads=tuple(parts))
-
-
-def _final(file: ExperimentFile) -> FinalSettings | None:
-    """The final phase. Programs get the default one if a check needs it, since their workloads have no other."""
-    final = final_of(file)
-    checkers = (CHECKERS[name] for name in checks_of(file) if name in CHECKERS)
-    if final is None and kind_in(file).has_default_final and any(checker.reads_the_end for checker in checkers):
-        final = FinalFile()
-    return None if final is None else FinalSettings(wait_ns=final.wait, timeout_ns=final.timeout)
 
 
 def seeds(file: ExperimentFile) -> tuple[int, ...]:

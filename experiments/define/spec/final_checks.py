@@ -6,22 +6,20 @@ from itertools import islice
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.user_class import user_frame
 from splitbrain.experiments.define.spec.limits import MAX_FINAL_READS
-from splitbrain.experiments.define.spec.models import ExperimentFile, built_in_checks
+from splitbrain.experiments.define.spec.models import ExperimentFile, FinalFile
 from splitbrain.experiments.define.spec.name_checks import functions_of
-from splitbrain.experiments.define.spec.parts import NamedWorkload, final_of, placed, systems_of, workloads_of
+from splitbrain.experiments.define.spec.parts import NamedWorkload, has_final, placed, systems_of, workloads_of
 from splitbrain.experiments.define.spec.problem import Finding
-from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.define.spec.systems import short_name
-from splitbrain.experiments.measure.checkers import CHECKERS
-from splitbrain.experiments.measure.checkers.checker import split_check_name
 
 
 def check_final(file: ExperimentFile) -> Iterator[Finding]:
     """Errors in the final phase's times and in the workloads' final calls. The systems must be valid."""
-    if (final := final_of(file)) is None:
+    if not has_final(file):
         return
+    final = file.final or FinalFile()
     for key, time_ns in (("wait", final.wait), ("timeout", final.timeout)):
-        if time_ns <= 0:
+        if time_ns is not None and time_ns <= 0:
             yield ("final", key), "it must be above 0s"
     for workload in workloads_of(file):
         if not workload.settings.problems():
@@ -53,19 +51,10 @@ def _wrong_calls(file: ExperimentFile, workload: NamedWorkload) -> Iterator[str]
 
 
 def odd_final(file: ExperimentFile) -> Iterator[Finding]:
-    """The warnings for a valid file."""
-    if (final := final_of(file)) is None:
-        return
+    """The warnings for a valid file that has a final phase."""
     for workload in workloads_of(file):
         if not any(islice(workload.settings.final_calls(), 1)):
             yield (
                 workload.path,
                 f"{short_name(workload.name)} has no final calls, so none of its keys gets a final read",
             )
-    if not any(CHECKERS[split_check_name(name)[0]].reads_the_end for name in built_in_checks(file)):
-        return
-    for system in systems_of(file).values():
-        needed_ns = max(system.kind.settle_times(system.settings, file.duration))
-        if final.wait < needed_ns:
-            needs = f"{short_name(system.name)} may need {duration_text(needed_ns)} to finish its background work"
-            yield ("final", "wait"), f"{needs}, and what a final read lacks counts as lost; wait at least so long"

@@ -117,7 +117,7 @@ def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Find
     may_end_early = schedule.stop_when or file.order is not None
     length_ns = 0 if may_end_early or FABRIC_TABLE[fabric].is_real_time else file.duration
     final = final_of(file)
-    final_ns = final.wait + final.timeout if final else 0
+    final_ns = final.longest_ns if final else 0
     for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
         scale = Scale(len(regions), length_ns and length_ns + final_ns)
         if ":" not in system.name:

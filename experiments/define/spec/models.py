@@ -255,10 +255,10 @@ class HuntFile(FileModel):
 class FinalFile(FileModel):
     """The phase after `duration`: all faults are healed, the system gets a wait, then clients read from each server."""
 
-    wait: Duration = key(
-        default=10 * SECOND,
-        description="the time without faults and operations before the reads; what they lack then counts as lost",
-        written="10s",
+    wait: Duration | None = key(
+        default=None,
+        description="the time without faults and operations before the reads; by default what the system needs to "
+        "settle, from 10s to 2m",
     )
     timeout: Duration = key(
         default=30 * SECOND, description="how long all final reads may take, with their retries", written="30s"
@@ -306,7 +306,9 @@ class ExperimentFile(FileModel):
         description="the first part of the run, which metrics leave out",
         written="0s",
     )
-    final: FinalFile | None = key(default=None, description="a phase after the duration: heal, wait, read all keys")
+    final: FinalFile | None = key(
+        default=None, description="a phase after the duration: heal, wait, read all keys; implied by checks of losses"
+    )
     seed: Seeds = key(
         default=(1,),
         description="the first run's seed, or a list with one for each run",

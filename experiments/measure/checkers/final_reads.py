@@ -12,8 +12,17 @@ from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
 from splitbrain.experiments.measure.recording.long_history import LongHistory, Placed
+from splitbrain.experiments.measure.recording.pending_work import declared_settle_times, faults_in
 
 INTERRUPTED = "the run was interrupted before its final reads"
+NO_FINAL_CALLS = "the workload has no final calls; give its class a method `final_calls`"
+NEVER_LATE = frozenset(
+    {
+        *("unexpected", "phantom", "item-phantom", "message-phantom", "order-phantom"),
+        *("duplicated", "item-doubled", "message-doubled", "order-doubled", "event-doubled"),
+    }
+)
+"""The violations of checkers of losses that no longer wait would undo, since they are not about missing data."""
 
 
 def by_final_reads(check: Callable[[Recording], Verdict], run: Recording) -> Verdict:
@@ -37,6 +46,42 @@ def by_final_reads(check: Callable[[Recording], Verdict], run: Recording) -> Ver
     if not reason or (verdict.valid is False and run.is_settled):
         return verdict
     return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=reason)
+
+
+def unless_unproven(verdict: Verdict, run: Recording) -> Verdict:
+    """The verdict of a checker of losses, or unknown if the run's final phase does not prove it."""
+    if verdict.valid == "unknown" or any(violation.property in NEVER_LATE for violation in verdict.violations):
+        return verdict
+    reason = why_unread(run) if verdict.valid else why_too_early(run)
+    if not reason:
+        return verdict
+    suspected = next(iter(verdict.violations), None)
+    return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=reason, suspected=suspected)
+
+
+def why_unread(run: Recording) -> str:
+    """Why a run with a final phase has no final read, so that it may hide any loss; empty if it has some."""
+    if reason := why_not_begun(run):
+        return reason
+    whole = run.whole or run
+    reads = final_reads(whole)
+    return "" if reads else why_unfinished(whole, reads) or NO_FINAL_CALLS
+
+
+def why_too_early(run: Recording) -> str:
+    """Why what the final reads lack may only be late; empty if the system had time to settle before them."""
+    final = run.final
+    if final is None or final.wait_from_ns is None or final.reads_from_ns is None:
+        return ""
+    settle = declared_settle_times(run.whole or run)
+    faults_ends_ns = (min(span.end_ns, final.wait_from_ns) for span in faults_in(run))
+    is_after_writes = final.reads_from_ns >= final.healed_ns + settle.after_write_ns
+    if is_after_writes and all(final.reads_from_ns >= end_ns + settle.after_fault_ns for end_ns in faults_ends_ns):
+        return ""
+    return (
+        "what the final reads lack may only be late, since the system had not settled; "
+        f"set `final.wait` to {max(settle) / 1e9:g}s or more"
+    )
 
 
 def with_other_last_reads(run: Recording) -> Iterator[Sequence[Operation]]:

@@ -1,7 +1,7 @@
 """The table of checkers: all that a file can name under `check:`."""
 
 from splitbrain.actors.lazy_table import LazyTable
-from splitbrain.experiments.measure.checkers.checker import Checker
+from splitbrain.experiments.measure.checkers.checker import Checker, split_check_name
 
 CHECKERS: LazyTable[Checker] = LazyTable(
     "splitbrain.experiments.measure.checkers",
@@ -71,3 +71,9 @@ CHECKERS: LazyTable[Checker] = LazyTable(
         "strict-serializable": "transactions.by_level:STRICT_SERIALIZABLE",
     },
 )
+
+
+def judges_losses(check: str) -> bool:
+    """Whether a check, such as `writes-kept of db`, is a built-in one that says if data was lost by the end."""
+    name, _ = split_check_name(check)
+    return name in CHECKERS and CHECKERS[name].judges_losses

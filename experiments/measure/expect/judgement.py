@@ -20,7 +20,7 @@ from splitbrain.experiments.measure.expect.grammar import (
     references,
 )
 from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.measure.metrics.reading import is_open_downtime
+from splitbrain.experiments.measure.metrics.reading import why_only_a_bound
 
 Holds: TypeAlias = bool | Literal["unknown"]
 Metrics: TypeAlias = Mapping[str, float | None]
@@ -80,7 +80,7 @@ def judge(
 
     Returns: whether it holds, and the value that it was judged by: the checker's verdict, or the left side's value (of
         a lone metric in its own unit). Without data, or with a verdict of unknown, it is unknown. So it is if
-        the outcome differs within a range. A downtime that is only a lower bound is a range too.
+        the outcome differs within a range. A value that is only a lower bound is a range too.
     """
     if isinstance(line.claim, VerdictIs):
         verdict = verdicts[line.claim.checker]
@@ -180,7 +180,7 @@ def _ends(name: str, run: GroupRun) -> Sequence[float | None]:
     ends = [measured]
     if name in run.without_lag:
         ends.append(min(run.without_lag[name], _ENDLESS_MS))
-    if is_open_downtime(name, run.metrics):
+    if why_only_a_bound(name, run.metrics):
         return [min(ends), _ENDLESS_MS]
     return ends
 

@@ -29,7 +29,7 @@ from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
 from splitbrain.experiments.measure.metrics.downtime import DOWNTIME, DOWNTIMES, IS_BOUND, labelled_downtimes
 from splitbrain.experiments.measure.metrics.event_stores import EVENT_STORES
 from splitbrain.experiments.measure.metrics.faults import FAULTS
-from splitbrain.experiments.measure.metrics.final_reads import FINAL_READS
+from splitbrain.experiments.measure.metrics.final_reads import FINAL_READS, unless_unproven
 from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.measure.metrics.leaders import LEADERS
 from splitbrain.experiments.measure.metrics.logs import LOGS
@@ -39,6 +39,7 @@ from splitbrain.experiments.measure.metrics.outages import Span
 from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
 from splitbrain.experiments.measure.metrics.phases import phases_in
 from splitbrain.experiments.measure.metrics.programs import PROGRAMS
+from splitbrain.experiments.measure.metrics.reading import CUT_SHORT
 from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.measure.metrics.regions import REGIONS
 from splitbrain.experiments.measure.metrics.replicas import REPLICAS
@@ -115,7 +116,8 @@ def metric_definition(name: str) -> Metric:
 
 def own_among(names: Iterable[str]) -> list[str]:
     """The user's own metrics among those of some runs, each once."""
-    return [name for name in dict.fromkeys(names) if not MetricName.parse(name).labels and name not in METRICS]
+    unlabelled = (name for name in dict.fromkeys(names) if not MetricName.parse(name).labels)
+    return [name for name in unlabelled if name not in METRICS and name != CUT_SHORT]
 
 
 def measure(recording: Recording, views: Mapping[str, Recording] | None = None) -> dict[str, float | None]:
@@ -154,7 +156,7 @@ def _of_final_state(recording: Recording) -> dict[str, Outcome]:
     views = {f"[{SERVICE}={name}]": settled(view) for name, view in by_service(recording).items()}
     samples = {label: Sample(view, after_warm_up(view)) for label, view in {"": recording, **views}.items()}
     return {
-        metric.name + label: metric.outcome(sample)
+        metric.name + label: unless_unproven(metric, metric.outcome(sample), sample.recording)
         for label, sample in samples.items()
         for metric in METRICS.values()
         if metric.of_final_state and not (label and metric.of_run)

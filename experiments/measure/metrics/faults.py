@@ -8,11 +8,11 @@ from splitbrain.experiments.measure.percentiles import percentile
 BY = ("fault",)
 RECOVERY = (
     "time from a fault's injection until operations due since then are answered: one at all, and one of each client "
-    "node after its bad stretch; at most until the next fault or the end. A bad stretch lasts until the operation "
-    "falls due by which the node's uptime since the injection is furthest behind 90% of its uptime in steady state, "
-    "where the last second before a fault is left out"
+    "node after its bad stretch. A bad stretch lasts until the operation falls due by which the node's uptime since "
+    "the injection is furthest behind 90% of its uptime in steady state. A recovery that the next fault interrupts "
+    "ends with the recovery from that fault"
 )
-BOUND = "faults whose recovery time is only a lower bound (see `recovery_max_ms`), because"
+UNRECOVERED = "faults whose recovery time is only a lower bound (see `recovery_max_ms`), because the run ended too soon"
 
 
 def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
@@ -21,10 +21,6 @@ def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
 
 def _unrecovered(sample: Sample) -> int | None:
     return sum(row.open for row in sample.recoveries) if sample.recoveries else None
-
-
-def _cut_short(sample: Sample) -> int | None:
-    return sum(row.cut_short for row in sample.recoveries) if sample.recoveries else None
 
 
 def _injected(sample: Sample) -> int:
@@ -51,14 +47,6 @@ FAULTS = (
         labels=BY,
     ),
     Metric("recovery_max_ms", "ms", f"longest {RECOVERY}", _recovery_ms(1000), "lower", 0.2, labels=BY),
-    Metric("unrecovered", "count", f"{BOUND} the run ended too soon", _unrecovered, "lower", labels=BY),
-    Metric(
-        "recoveries_cut_short",
-        "count",
-        f"{BOUND} the next fault came too soon",
-        _cut_short,
-        "lower",
-        labels=BY,
-    ),
+    Metric("unrecovered", "count", UNRECOVERED, _unrecovered, "lower", labels=BY),
     Metric("faults_injected", "count", "injections", _injected, labels=BY, of_run=True),
 )

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.measure.checkers.final_reads import why_not_begun, why_unfinished
+from splitbrain.experiments.measure.checkers.final_reads import why_too_early, why_unfinished, why_unread
 from splitbrain.experiments.measure.checkers.functions import READS
 from splitbrain.experiments.measure.metrics import stale_reads
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
-from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Sample, total
+from splitbrain.experiments.measure.metrics.reading import LOSSES
+from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Outcome, Sample, total
 from splitbrain.experiments.measure.metrics.stale_reads import has_registers_or_sets, histories_by_store
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import final_reads
@@ -22,14 +23,23 @@ WRITES, ADDS = ("write", "cas"), ("add", "append", "broadcast")
 def lost_writes(run: Recording) -> float:
     """The acknowledged writes that the last reads of registers and sets lack. Raises NoValue if those can't show it."""
     if shows_all_losses(run):
-        lost = sum(filter(None, _missing_by_key(run)))
+        return sum(filter(None, _missing_by_key(run)))
+    found = stale_reads.stale_reads(run)
+    assert found is not None, "the run has registers or sets"
+    return stale_reads.lost_writes(run, found)
+
+
+def unless_unproven(metric: Metric, outcome: Outcome, run: Recording) -> Outcome:
+    """The outcome of a metric in a run with a final phase. A count of losses needs final reads that prove it."""
+    if metric.name not in LOSSES or outcome is None or isinstance(outcome, NoValue):
+        return outcome
+    if outcome:
+        reason = why_too_early(run) if metric.is_anomaly else ""  # a backlog counts whether or not it is late
     else:
-        found = stale_reads.stale_reads(run)
-        assert found is not None, "the run has registers or sets"
-        lost = stale_reads.lost_writes(run, found)
-    if not lost and run.final and why_unfinished(run, final_reads(run)):
-        raise NoValue(why_not_begun(run) or "some final reads did not succeed; raise `final.timeout`")
-    return lost
+        reason = why_unread(run)
+        if not reason and why_unfinished(run, final_reads(run)):
+            reason = "some final reads did not succeed; raise `final.timeout`"
+    return NoValue(reason) if reason else outcome
 
 
 @once_per_history
@@ -102,7 +112,7 @@ FINAL_READS = (
         "acknowledged writes to a register, set or list that a final read lacks",
         _missing,
         "lower",
-        more="It needs `final`, and values that are written once. A register lacks the writes that began after the "
+        more="It needs final reads, and values that are written once. A register lacks the writes that began after the "
         "write of its final value had ended, so a lost write that was overwritten later does not count.",
         of_final_state=True,
         models=MODELS,

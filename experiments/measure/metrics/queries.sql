@@ -51,11 +51,11 @@ SELECT run, node, greatest(ended_ns, waiting_ns) AS begin_ns,
   WINDOW later AS (PARTITION BY run, node ORDER BY ended_ns RANGE BETWEEN 1 FOLLOWING AND UNBOUNDED FOLLOWING))
 WHERE answered
 
--- windows: the time from each injection until the next, which is judged without its last second, or until the end
-SELECT run, 'recovering' AS phase, start_ns AS begin_ns,
-       lead(start_ns) OVER (PARTITION BY run ORDER BY start_ns) AS later,
-       coalesce(later, m.end_ns) AS until_ns, coalesce(later - 1000000000, m.end_ns) AS end_ns
-FROM (SELECT DISTINCT run, start_ns FROM faults) JOIN measured m USING (run) WHERE start_ns < m.end_ns
+-- windows: the time from each injection until the next or the end; it is judged without the last second before a fault, and whole
+SELECT run, phase, begin_ns, coalesce(later, stop_ns) AS until_ns, coalesce(later - margin_ns, stop_ns) AS end_ns, stop_ns
+FROM (SELECT run, start_ns AS begin_ns, lead(start_ns) OVER (PARTITION BY run ORDER BY start_ns) AS later, m.end_ns AS stop_ns
+      FROM (SELECT DISTINCT run, start_ns FROM faults) JOIN measured m USING (run) WHERE start_ns < m.end_ns),
+     (VALUES ('early', 1000000000), ('whole', 0)) margins(phase, margin_ns)
 
 -- up: the time that each operation stands for in each phase and window, and how much of it was up
 SELECT run, node, phase, begin_ns, due_ns, least(next_ns, end_ns) - greatest(due_ns, begin_ns) AS whole_ns,
@@ -66,13 +66,32 @@ SELECT run, node, phase, begin_ns, due_ns, least(next_ns, end_ns) - greatest(due
 FROM (SELECT *, lead(due_ns, 1, 1::BIGINT << 62) OVER (PARTITION BY run, node ORDER BY due_ns, NOT answered) AS next_ns
       FROM arrivals) s JOIN (FROM phases UNION ALL BY NAME FROM windows) p USING (run) WHERE whole_ns > 0
 
--- stretches: for each injection and client node with a bad stretch, when its last operation was due
-SELECT run, node, begin_ns, arg_min(due_ns, (-behind_ns, due_ns)) AS last_ns FROM (
+-- stretches: for each window and client node with a bad stretch, when its last operation was due
+SELECT run, node, phase, begin_ns, arg_min(due_ns, (-behind_ns, due_ns)) AS last_ns FROM (
   SELECT *, 0.9::DOUBLE * coalesce(usual, 1) * sum(whole_ns) OVER so_far - sum(up_ns) OVER so_far AS behind_ns
   FROM up LEFT JOIN (SELECT run, node, sum(up_ns) / sum(whole_ns) AS usual
                      FROM up WHERE phase = 'phase=steady' GROUP BY ALL) USING (run, node)
-  WHERE phase = 'recovering' WINDOW so_far AS (PARTITION BY run, node, begin_ns ORDER BY due_ns))
+  WHERE phase IN ('early', 'whole') WINDOW so_far AS (PARTITION BY run, node, phase, begin_ns ORDER BY due_ns))
 WHERE behind_ns > 0 GROUP BY ALL
+
+-- shown: for each window, when its clients were answered again, and whether it shows that they stayed so
+SELECT run, phase, begin_ns, until_ns, max(back_ns) AS at_ns, NOT bool_or(back_ns = stop_ns OR too_few) AS is_seen
+FROM (
+  SELECT w.run, w.phase, w.begin_ns, until_ns, stop_ns,
+         least(stop_ns, min(ended_ns) FILTER (answered AND ended_ns > last_ns)) AS back_ns,
+         if(s.node IS NULL, any_value(end_ns <= w.begin_ns), any_value(end_ns - last_ns) < 1e9 AND
+            count(*) FILTER (answered AND due_ns > last_ns AND due_ns < end_ns) < 10) AS too_few
+  FROM windows w JOIN (FROM stretches UNION BY NAME SELECT run, phase, begin_ns, -1 AS last_ns FROM windows) s
+    USING (run, phase, begin_ns) LEFT JOIN arrivals o
+    ON o.run = w.run AND o.node = coalesce(s.node, o.node) AND due_ns >= w.begin_ns AND due_ns < until_ns
+  GROUP BY w.run, w.phase, w.begin_ns, until_ns, stop_ns, s.node
+  HAVING s.node NOT NULL OR count(due_ns) > 0) GROUP BY ALL
+
+-- recovered: for each injection, the first recovery that was seen since then, or else a lower bound
+SELECT own.run, own.begin_ns AS start_ns, NOT bool_or(later.is_seen) AS is_bound,
+       coalesce(arg_min(later.at_ns, (later.begin_ns, later.phase)) FILTER (later.is_seen),
+                arg_max(least(later.at_ns, later.until_ns), (later.begin_ns, later.phase))) AS back_ns
+FROM shown own JOIN shown later ON own.run = later.run AND later.begin_ns >= own.begin_ns GROUP BY ALL
 
 -- availability: a row for each run and phase
 SELECT run, phase, avg(answered::INT) AS availability FROM due GROUP BY ALL
@@ -97,14 +116,5 @@ FROM outages o JOIN phases p USING (run) WHERE node = -1 GROUP BY ALL
 SELECT run, phase, sum(up_ns) / sum(whole_ns) AS uptime FROM up SEMI JOIN phases USING (run, phase) GROUP BY ALL
 
 -- recovery_max_ms: a row for each run and fault
-SELECT run, fault, max(back_ns - start_ns) / 1e6 AS recovery_ms, bool_or(back_ns = until_ns OR too_few) AS is_bound
-FROM faults JOIN (
-  SELECT w.run, w.begin_ns AS start_ns, until_ns,
-         least(until_ns, min(ended_ns) FILTER (answered AND ended_ns > last_ns)) AS back_ns,
-         if(s.node IS NULL, any_value(end_ns <= w.begin_ns), any_value(end_ns - last_ns) < 1e9 AND
-            count(*) FILTER (answered AND due_ns > last_ns AND due_ns < end_ns) < 10) AS too_few
-  FROM windows w JOIN (FROM stretches UNION BY NAME SELECT run, begin_ns, -1 AS last_ns FROM windows) s
-    USING (run, begin_ns) LEFT JOIN arrivals o
-    ON o.run = w.run AND o.node = coalesce(s.node, o.node) AND due_ns >= w.begin_ns AND due_ns < until_ns
-  GROUP BY w.run, w.begin_ns, until_ns, s.node
-  HAVING s.node NOT NULL OR count(due_ns) > 0) USING (run, start_ns) GROUP BY ALL
+SELECT run, fault, max(back_ns - start_ns) / 1e6 AS recovery_ms, bool_or(is_bound) AS is_bound
+FROM faults JOIN recovered USING (run, start_ns) GROUP BY ALL

@@ -4,11 +4,17 @@ from collections.abc import Mapping
 
 from splitbrain.experiments.measure.metric_name import MetricName
 
+CUT_SHORT = "recoveries_cut_short"
+"""A count that only stored runs before revision 10 have, whose recovery times ended at the next fault."""
+
 _RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
 _BOUND_IF = {
     "downtime_ms": ("downtime_is_bound",),
-    **dict.fromkeys(_RECOVERIES, ("unrecovered", "recoveries_cut_short")),
+    **dict.fromkeys(_RECOVERIES, ("unrecovered", CUT_SHORT)),
 }
+
+LOSSES = ("writes_lost", "writes_missing", "lost_messages", "undelivered_messages", "events_lost", "items_lost")
+"""The metrics that count the data which is missing at the end. A file that asks for one gets a final phase."""
 
 WORST_OUTAGE = "longest_outage_ms[worst region]"
 """Views use this name like a metric's. Without a label, an outage is only the time in which no region is served."""
@@ -25,9 +31,14 @@ def is_lower_bound(name: str, metrics: Mapping[str, float | None]) -> bool:
     return any(metrics.get(str(MetricName(count, labels))) for count in _BOUND_IF.get(metric, ()))
 
 
-def is_open_downtime(name: str, metrics: Mapping[str, float | None]) -> bool:
-    """Whether expectations treat a value as a lower bound. They take a recovery time as it is."""
-    return MetricName.parse(name).metric == "downtime_ms" and is_lower_bound(name, metrics)
+def why_only_a_bound(name: str, metrics: Mapping[str, float | None]) -> str:
+    """Why an expectation must take a value as a lower bound, with the remedy; empty if it is exact."""
+    if is_lower_bound(name, metrics):
+        return "users had not recovered when the run ended; raise `duration`, or end the faults earlier"
+    metric, labels = MetricName.parse(name)
+    if metric in ("writes_lost", "writes_missing") and metrics.get(str(MetricName("writes_lost_is_bound", labels))):
+        return "a register hides a lost write once it is overwritten; use the workload `set`, with final reads"
+    return ""
 
 
 def counts_all_losses(metrics: Mapping[str, float | None]) -> bool:

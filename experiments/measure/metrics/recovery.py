@@ -6,7 +6,7 @@ Source: a bad stretch ends at the change point that a cumulative sum estimates; 
 change-point from cumulative sum tests", Biometrika 58, 1971.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -36,14 +36,20 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     recovery_ns: int
     open: bool  # clients stopped sending before a recovery was seen, so recovery_ns is a lower bound
     asked: bool = True  # False if no operation was due or waiting afterwards, so the recovery is unknown
-    cut_short: bool = False  # like `open`, but the next fault came first
+
+
+class _Outcome(NamedTuple):
+    """What a window shows of a recovery."""
+
+    at_ns: int  # when the system had recovered; a lower bound unless it is seen
+    is_seen: bool
 
 
 class _Window(NamedTuple):
     """The time from an injection until the next one, or until clients stopped sending."""
 
     span: Span
-    judged: Span  # without the last second before a fault, whose operations that fault may have hit
+    judged: Span  # at first without the last second before a fault, whose operations that fault may have hit
 
 
 class _Answers(NamedTuple):
@@ -70,48 +76,67 @@ def recoveries_of(recording: Recording, clients: ServedBatches) -> list[Recovery
     """Like `recoveries`, but from `clients` instead of the history."""
     stop_ns = recording.asked_until_ns
     starts_ns = sorted({fault.injected_ns for fault in recording.faults if fault.injected_ns < stop_ns})
-    steady = steady_state(recording)
-    windows = [_window(*times_ns, stop_ns) for times_ns in pairwise([*starts_ns, stop_ns])]
-    of_nodes = [list(_of_node(served, steady, windows, stop_ns)) for served in clients.of_node.values()]
-    recovered = {
-        window.span.begin_ns: _recovered(window, nodes) for window, *nodes in zip(windows, *of_nodes, strict=True)
-    }
+    spans = [Span(*times_ns) for times_ns in pairwise([*starts_ns, stop_ns])]
+    outcomes = _outcomes(recording, clients, [_window(span, stop_ns) for span in spans])
+    # Users may have recovered in the last second before the next fault.
+    unseen = [span for span, outcome in outcomes.items() if not outcome.is_seen and span.end_ns < stop_ns]
+    if unseen:
+        outcomes |= _outcomes(recording, clients, [_Window(span, judged=span) for span in unseen])
+    by_start = _until_recovered(outcomes)
     rows = []
     for fault in recording.faults:
-        result = recovered.get(fault.injected_ns)
-        until_ns, is_bound = result or (fault.injected_ns, False)
-        is_last = fault.injected_ns in starts_ns[-1:]
+        outcome = by_start.get(fault.injected_ns)
         rows.append(
             Recovery(
                 number=fault.number,
                 fault=fault.fault,
                 nodes=fault.nodes,
                 injected_ns=fault.injected_ns,
-                recovery_ns=until_ns - fault.injected_ns,
-                open=is_bound and is_last,
-                cut_short=is_bound and not is_last,
-                asked=result is not None,
+                recovery_ns=0 if outcome is None else outcome.at_ns - fault.injected_ns,
+                open=outcome is not None and not outcome.is_seen,
+                asked=outcome is not None,
             )
         )
     return rows
 
 
-def _window(begin_ns: int, end_ns: int, stop_ns: int) -> _Window:
-    judged_until_ns = end_ns - outages.LONG_NS if end_ns < stop_ns else end_ns
-    return _Window(Span(begin_ns, end_ns), Span(begin_ns, max(begin_ns, judged_until_ns)))
+def _window(span: Span, stop_ns: int) -> _Window:
+    judged_until_ns = span.end_ns - outages.LONG_NS if span.end_ns < stop_ns else span.end_ns
+    return _Window(span, Span(span.begin_ns, max(span.begin_ns, judged_until_ns)))
 
 
-def _recovered(window: _Window, nodes: Sequence[tuple[_Answers, _Answers | None]]) -> tuple[int, bool] | None:
-    """When the system had recovered, and whether that is only a lower bound; None if no operation shows anything."""
+def _until_recovered(outcomes: Mapping[Span, _Outcome]) -> dict[int, _Outcome]:
+    """The outcome by time of injection. A recovery that the next fault interrupts ends with that fault's recovery."""
+    by_start = {}
+    following = None
+    for span in sorted(outcomes, reverse=True):
+        if outcomes[span].is_seen or following is None:
+            following = outcomes[span]
+        by_start[span.begin_ns] = following
+    return by_start
+
+
+def _outcomes(recording: Recording, clients: ServedBatches, windows: Sequence[_Window]) -> dict[Span, _Outcome]:
+    """The outcomes of the windows in which an operation shows anything."""
+    steady, stop_ns = steady_state(recording), recording.asked_until_ns
+    of_nodes = [list(_of_node(served, steady, windows, stop_ns)) for served in clients.of_node.values()]
+    outcomes = {}
+    for window, *nodes in zip(windows, *of_nodes, strict=True):
+        if (outcome := _outcome(window, nodes, stop_ns)) is not None:
+            outcomes[window.span] = outcome
+    return outcomes
+
+
+def _outcome(window: _Window, nodes: Sequence[tuple[_Answers, _Answers | None]], stop_ns: int) -> _Outcome | None:
     after_stretches = [answers for _, answers in nodes if answers is not None]
     if not after_stretches and not any(answers.due for answers, _ in nodes):
         return None
     at_ns = max([min(answers.first_ns for answers, _ in nodes), *(answers.first_ns for answers in after_stretches)])
-    end_ns = window.span.end_ns
     judged = window.judged
     have_ended = (each.judged >= ENOUGH or each.after_ns + outages.LONG_NS <= judged.end_ns for each in after_stretches)
-    is_seen = judged.end_ns > judged.begin_ns and all(have_ended)
-    return min(at_ns, end_ns), at_ns >= end_ns or not is_seen
+    if at_ns < stop_ns and judged.end_ns > judged.begin_ns and all(have_ended):
+        return _Outcome(at_ns, is_seen=True)
+    return _Outcome(min(at_ns, window.span.end_ns), is_seen=False)
 
 
 def _of_node(

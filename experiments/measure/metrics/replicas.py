@@ -228,12 +228,12 @@ REPLICAS = (
     Metric(
         "writes_lost",
         "count",
-        "acknowledged writes that the key's last read lacks, or with `final` any server's final read; with siblings, "
-        "by the rule of the checker `writes-kept`",
+        "acknowledged writes that the key's last read lacks, or with a final phase any server's final read; with "
+        "siblings, by the rule of the checker `writes-kept`",
         _writes_lost,
         "lower",
-        more="Without `final`, a read proves a loss only if the write had time to reach it. A register hides a lost "
-        "write once it is overwritten; a set with final reads shows all of them. "
+        more="An expectation on it adds final reads to the run. Without those, a read proves a loss only if the write "
+        "had time to reach it. A register hides a lost write once it is overwritten; a set shows all of them. "
         "A screen's `lost` means less: that no server has the write. Of the others "
         "it says `n2 lacks 217 writes`.",
         of_final_state=True,

@@ -39,8 +39,11 @@ class Attempt(NamedTuple):
 
 def settle_times_in(run: Recording, least: SettleTimes = SETTLE) -> SettleTimes:
     """The longest settle times of a run's services; zero if its last reads are those of a final phase."""
-    if run.is_settled:
-        return SettleTimes(0, 0)
+    return SettleTimes(0, 0) if run.is_settled else declared_settle_times(run, least)
+
+
+def declared_settle_times(run: Recording, least: SettleTimes = SETTLE) -> SettleTimes:
+    """The longest settle times that a run's services declare."""
     return reduce(SettleTimes.at_least, (service.settle_times for service in run.known_of.values()), least)
 
 

@@ -10,10 +10,11 @@ from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.metrics.phases import why_no_phase
-from splitbrain.experiments.measure.metrics.reading import is_open_downtime
+from splitbrain.experiments.measure.metrics.reading import LOSSES, why_only_a_bound
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import ordinary_operations
 from splitbrain.experiments.measure.recording.services import by_service
@@ -28,7 +29,7 @@ CLIENTS = "clients"
 """The name of an extra verdict, added when clients were lost, learned too few outcomes, or preloaded too few keys."""
 PRIVATE_STATE = "private-state"
 """The name of an extra verdict, added when servers on Ray shared state without which the simulator fails them."""
-STILL_DOWN = "is only a lower bound: users were still down when the run ended"
+NO_FINAL_PHASE = "the run has no final reads; run its file again, with this check or expectation"
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):
@@ -77,6 +78,8 @@ def judge_run(
     given = {**stored, **known}
     computed = verdicts_of([name for name in names if name not in given], recording, views)
     verdicts = {name: given[name] if name in given else computed[name] for name in names}
+    if recording.final is None:
+        verdicts = {name: _without_final_reads(name, verdict) for name, verdict in verdicts.items()}
     if (unmet := schedule_verdict(recording, plan)) is not None:
         verdicts[SCHEDULE] = unmet
     lost = lost_clients(recording)
@@ -86,8 +89,9 @@ def judge_run(
     measured, no_value = measure_with_reasons(recording, views) if needs_metrics else ({}, {})
     metrics = storable(measured)
     without_lag = lag_in(impact_of(metrics), metrics, too_small=True).best_values() if too_small and plan.expect else {}
-    run = expect.GroupRun(None, (), measured, verdicts, without_lag=without_lag)
-    reasons = _why_unusable(run, no_value | _missing_phases(plan.expect, measured))
+    unproven = _unseen_losses(measured) if recording.final is None else {}
+    run = expect.GroupRun(None, (), measured | dict.fromkeys(unproven), verdicts, without_lag=without_lag)
+    reasons = _why_unusable(run, no_value | unproven | _missing_phases(plan.expect, measured))
     expected = tuple(_unless_lost(_expected(line, run, reasons), lost) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
@@ -103,6 +107,21 @@ def judge_run(
     )
     judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
+
+
+def _without_final_reads(check: str, verdict: Verdict) -> Verdict:
+    """A verdict on a run without a final phase, as when a stored run gets a further check. It may hide any loss."""
+    from splitbrain.experiments.measure.checkers.table import judges_losses  # lazy: showing results needs no checker
+
+    if verdict.valid is True and judges_losses(check):
+        return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=NO_FINAL_PHASE)
+    return verdict
+
+
+def _unseen_losses(metrics: Mapping[str, float | None]) -> dict[str, str]:
+    """The counts of losses that are 0 in a run without a final phase, each with the reason why that proves nothing."""
+    zeros = (name for name, value in metrics.items() if value == 0)
+    return {name: NO_FINAL_PHASE for name in zeros if MetricName.parse(name).metric in LOSSES}
 
 
 def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient]) -> Verdict | None:
@@ -195,9 +214,11 @@ def _why_unusable(run: expect.GroupRun, no_value: Mapping[str, str]) -> dict[str
     reasons = {}
     for name, value in run.metrics.items():
         ends = LagRange(name, value, run.without_lag[name]) if value is not None and name in run.without_lag else None
-        if is_open_downtime(name, run.metrics):
+        if why_bound := why_only_a_bound(name, run.metrics):
             is_lag = ends is not None and bool(ends.bound)
-            reasons[name] = "may be all lag: the machine was too small" if is_lag else STILL_DOWN
+            reasons[name] = (
+                "may be all lag: the machine was too small" if is_lag else f"is only a lower bound: {why_bound}"
+            )
         elif ends:
             reasons[name] = f"is {ends.text}: the machine was too small to tell more"
     return reasons | {name: f"has no value: {reason}" for name, reason in no_value.items()}

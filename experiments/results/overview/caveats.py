@@ -6,7 +6,6 @@ from splitbrain.actors.workload import Workload
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS, SERVICE, Recovery
-from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.measure.recording.fault_hits import Hit
 from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.text.lists import joined
@@ -15,7 +14,6 @@ from splitbrain.experiments.text.plurals import counted
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
 """Metrics in which a shortage of clients looks like an unresponsive cluster."""
 NAMED = 3  # the metrics that a line names, of too many
-HIDDEN_LOSSES = "no loss was found, but a register can hide one; the workload `set` with `final` can't"
 RECOVERY_NOTE = "recovery counts the wait for a silent server"
 
 
@@ -26,8 +24,6 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
     for metric in references(text):
         if metric.name not in METRICS:
             continue
-        if may_hide_losses(metric.name + metric.labels, metrics):
-            yield HIDDEN_LOSSES
         unsent = metrics.get(f"unsent{metric.labels}") or metrics.get("unsent")
         if metric.name in SERVED and unsent:
             yield (
@@ -38,12 +34,6 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
         if metric.name.startswith("latency_") and unanswered:
             or_unsent = ", or found no free client" if unsent else ""
             yield f"this leaves out {counted(round(unanswered), 'operation')} that got no answer or an error{or_unsent}"
-        unrecovered = metrics.get(f"unrecovered{metric.labels}")
-        if metric.name.startswith("recovery_") and unrecovered:
-            yield f"after {unrecovered:,.0f} of the faults operations did not recover before the end"
-        cut_short = metrics.get(f"recoveries_cut_short{metric.labels}")
-        if metric.name.startswith("recovery_") and cut_short:
-            yield f"for {cut_short:,.0f} of the faults only the time until the next fault counts"
 
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:

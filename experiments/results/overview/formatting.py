@@ -21,10 +21,11 @@ def precise_time(time_ns: float) -> str:
 
 
 def recovery_text(row: Recovery | FaultEffect) -> str:
-    """How long a recovery took. It is a lower bound if the next fault or the end of the run came first."""
+    """How long a recovery took. It is a lower bound if the end of the run came first."""
     if not row.asked:
         return "no requests"
-    return bounded(precise_time(row.recovery_ns), is_bound=row.open or row.cut_short)
+    is_cut_short = isinstance(row, FaultEffect) and row.cut_short  # only in older stored runs
+    return bounded(precise_time(row.recovery_ns), is_bound=row.open or is_cut_short)
 
 
 def seconds(time_ns: int) -> str:

@@ -101,7 +101,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
         ),
         "fault-model": "The faults that a system claims to survive. A mix stays within it unless the file allows more.",
         "unsynced-write": "A write that no fsync has made durable yet. `power_loss` can lose it, and `kill` keeps it.",
-        "final-reads": "Reads of the final state, made after all faults are healed if the file has the key `final`.",
+        "final-reads": "Reads of every key after all faults are healed, if a file asks about losses or has `final`.",
     },
     "Results": {
         "check": (

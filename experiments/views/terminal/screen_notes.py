@@ -9,7 +9,6 @@ from rich.text import Text
 
 from splitbrain.experiments.measure.metrics import own_among
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out, clients_ran_out_in
-from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.results.anomalies.anomaly import lines_of
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
@@ -63,10 +62,10 @@ def met_lines(runs: Sequence[Run], together: GroupJudgement, *, is_full: bool = 
     results = expectation_results(summary for _, summary in runs)
     texts = [text for text, of_runs in results.items() if worst_result(of_runs) == PASSED]
     texts += [line.text for line in together.expected if line.holds is True]
-    met = {expectation_words(text): _pass_text(text, runs) for text in texts}
+    met = dict.fromkeys(map(expectation_words, texts))
     if len(met) > MOST_MET and not is_full:
         return [f"{counted(len(met), 'expectation')} passed"]
-    return [f"expect: {words}: {result}" for words, result in met.items()]
+    return [f"expect: {words}: {PASSED}" for words in met]
 
 
 def as_expected_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
@@ -79,18 +78,6 @@ def as_expected_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
     )
     if len(expected) <= MOST_EXPECTED:  # the table has them all
         yield from (f"as expected: {text}" for text in expected)
-
-
-def _pass_text(text: str, runs: Sequence[Run]) -> str:
-    """The result of a met expectation, with a reservation if it rests on final reads that can't show every loss."""
-    for run in runs:
-        if run.plan.final is None or text not in (*run.plan.expect, *run.plan.group_expect):
-            continue
-        for metric in references(text):
-            is_of_run = metric.variant in (None, run.plan.variant)
-            if is_of_run and may_hide_losses(metric.name + metric.labels, run.summary.metrics):
-                return f"{PASSED}, but a register can hide a loss"
-    return PASSED
 
 
 def problem_lines(variants: ByVariant, together: GroupJudgement) -> Lines:

@@ -4,6 +4,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from support.plans.without_final import found_without_final_reads
 
 import splitbrain
 from splitbrain.experiments.measure.checkers.verdict import Verdict
@@ -42,6 +43,8 @@ def test_its_replicas_have_a_while_to_agree(tmp_path: Path, check: Any, valid: s
 
 
 def test_a_write_on_its_way_to_another_continent_is_not_lost(tmp_path: Path) -> None:
-    assert {verdict.valid for verdict in verdicts(tmp_path, BY_REGION, "writes-kept")} == {"unknown"}
-    settled = verdicts(tmp_path, BY_REGION, "writes-kept", **{"workload.siblings.settle": "2s"})
+    for seed in SEEDS:
+        found = found_without_final_reads(BY_REGION | {"check": ["writes-kept"], "seed": seed})
+        assert found.verdicts["writes-kept"].valid == "unknown"
+    settled = verdicts(tmp_path, BY_REGION, "writes-kept")
     assert {verdict.valid for verdict in settled} == {True}

@@ -13,6 +13,7 @@ from support.stores.listing import runs
 
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import CallBegan
+from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.users.requests import merged
@@ -169,10 +170,11 @@ def test_a_store_that_keeps_the_last_write_overwrites_and_is_not_stale(tmp_path)
 
 
 def test_a_failed_check_proves_the_loss_of_elements(tmp_path):
-    run = stored(tmp_path, PROMOTION, check="set")
+    run = stored(tmp_path, PROMOTION)
     assert losses(run, metrics={}) is None
-    assert checks_losses(run.plan, recording_of(run))
-    (harm,) = losses_of(run.plan, recording_of(run), {}, run.summary.verdicts.values())
+    plan, recording = replace(run.plan, check=("set",)), recording_of(run)  # a check of a run without final reads
+    assert checks_losses(plan, recording)
+    (harm,) = losses_of(plan, recording, {}, [CHECKERS["set"](recording)])
     assert harm.count == run.summary.metrics["confirmed_lost"]
 
 

@@ -122,9 +122,7 @@ def assert_agree(metrics, rows_of, metric, region, function):
 
 def assert_recoveries_agree(run, rows):
     labels = {each.number: label for label, each in labelled_faults(run.faults).items()}
-    computed = {
-        labels[row.number]: (row.recovery_ns / MS, row.open or row.cut_short) for row in recoveries(run) if row.asked
-    }
+    computed = {labels[row.number]: (row.recovery_ns / MS, row.open) for row in recoveries(run) if row.asked}
     assert computed == {label: (ms, is_bound) for _, label, ms, is_bound in rows}
 
 

@@ -25,7 +25,7 @@ def run_of(history, *faults_ms, **more):
 def shown(history, *faults_ms, **more):
     """Each fault's recovery time in ms; a bound is a text."""
     rows = recoveries(run_of(history, *faults_ms, **more))
-    return [f"> {row.recovery_ns // MS}" if row.open or row.cut_short else row.recovery_ns // MS for row in rows]
+    return [f"> {row.recovery_ns // MS}" if row.open else row.recovery_ns // MS for row in rows]
 
 
 def failing(*spans, every_ms=50, took_ms=1, node=3):
@@ -78,14 +78,26 @@ def test_slow_operations_that_the_next_fault_hits_do_not_count_against_the_earli
     assert shown(failing((7_200, 10_000), took_ms=800), 5_000, 8_000)[0] == 800
 
 
-def test_an_outage_that_runs_into_the_next_fault_gives_a_bound():
+def test_an_outage_that_runs_into_the_next_fault_lasts_until_users_recover():
     history = failing((5_000, 12_000))
-    assert shown(history, 5_000, 7_000) == ["> 2000", 5_001]
-    assert shown([*failing(), *failing((5_000, 12_000), node=4)], 5_000, 5_500) == ["> 1", 6_501]
-    metrics = measure(run_of(history, 5_000, 7_000))
-    assert (metrics["recoveries_cut_short"], metrics["unrecovered"]) == (1, 0)
-    assert is_lower_bound("recovery_max_ms", metrics)
-    assert not is_lower_bound("recovery_max_ms", measure(run_of(history, 5_000)))
+    assert shown(history, 5_000, 7_000) == [7_001, 5_001]
+    assert shown([*failing(), *failing((5_000, 12_000), node=4)], 5_000, 5_500) == [7_001, 6_501]
+    assert not is_lower_bound("recovery_max_ms", measure(run_of(history, 5_000, 7_000)))
+
+
+def test_an_outage_that_runs_through_all_faults_gives_bounds():
+    history = failing((5_000, END_MS))
+    assert shown(history, 5_000, 7_000) == ["> 15000", "> 13000"]
+    assert is_lower_bound("recovery_max_ms", measure(run_of(history, 5_000, 7_000)))
+
+
+def test_users_who_recover_between_frequent_faults_have_short_recoveries():
+    assert shown(failing(), 5_000, 5_300, 5_600) == [1, 1, 1]
+    assert shown(failing((5_000, 5_900), (7_000, 7_900)), 5_000, 7_000) == [901, 901]
+
+
+def test_a_stored_recovery_that_ended_at_the_next_fault_stays_a_bound():
+    assert is_lower_bound("recovery_max_ms", {"recovery_max_ms": 2_000, "recoveries_cut_short": 1})
 
 
 def test_faults_of_one_moment_have_the_same_recovery():

@@ -9,7 +9,7 @@ from splitbrain.experiments.measure.workloads.register import Register
 from splitbrain.experiments.results.overview.caveats import caveats, of_latencies, of_recoveries
 from splitbrain.experiments.results.store.summary import Effects
 
-METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecovered": 1.0}
+METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0}
 
 
 @pytest.mark.parametrize(
@@ -21,7 +21,6 @@ METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecov
             "latency_p99_ms <= 1s",
             ["this leaves out 1,537 operations that got no answer or an error, or found no free client"],
         ),
-        ("recovery_max_ms <= 1s", ["after 1 of the faults operations did not recover"]),
         ("elections <= 3", []),
         ("linearizable is valid", []),
     ],
@@ -30,7 +29,7 @@ def test_an_expectation_says_what_its_figure_leaves_out(line: str, says: list[st
     found = list(caveats(line, METRICS))
     assert len(found) == len(says)
     assert all(one.startswith(start) for one, start in zip(found, says, strict=True))
-    assert list(caveats(line, {"operations": 581.0, "unsent": 0.0, "unanswered": 0.0, "unrecovered": 0.0})) == []
+    assert list(caveats(line, {"operations": 581.0, "unsent": 0.0, "unanswered": 0.0})) == []
 
 
 def test_latencies_say_how_many_operations_had_none() -> None:

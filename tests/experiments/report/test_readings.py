@@ -1,6 +1,7 @@
 """Bounds, missing seeds, the worst region and groups by first leader, as views show them."""
 
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -14,6 +15,7 @@ from splitbrain.experiments.results.overview.readings import (
     over_runs,
     regions_text,
 )
+from splitbrain.experiments.results.store.summary import FaultEffect
 from splitbrain.experiments.views.notebook.plots import spread
 from splitbrain.experiments.views.overview.claim_words import with_range
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
@@ -60,7 +62,7 @@ def test_a_loss_is_shown_even_if_it_has_only_a_lower_bound(run, is_shown):
 )
 def test_a_recovery_that_was_not_seen_is_a_bound(state, text):
     row = {"recovery_ns": 4_000_000_000, "open": False, "cut_short": False, "asked": True} | state
-    assert recovery_text(SimpleNamespace(**row)) == text
+    assert recovery_text(Mock(FaultEffect, **row)) == text
 
 
 def test_tables_claims_and_charts_mark_bounds_and_count_missing_seeds():

@@ -219,11 +219,11 @@ def test_calls_that_overlap_get_no_note_of_a_single_client(file: Path) -> None:
     assert judged.notes == ()
 
 
-def test_a_counter_needs_the_phase_and_is_judged_by_it(file: Path) -> None:
+def test_a_counter_gets_the_phase_and_is_judged_by_it(file: Path) -> None:
     def verdict(**keys: Any) -> set[bool | str]:
         return valid(run(document(file, "Sum", "Amounts", check=["g-counter", "pn-counter"], **keys))[1])
 
-    assert (verdict(final=None), verdict(), verdict(durable=False)) == ({"unknown"}, {True}, {False})
+    assert (verdict(final=None), verdict(), verdict(durable=False)) == ({True}, {True}, {False})
 
 
 @pytest.mark.parametrize("lines", [edn_lines, json_lines])
@@ -256,8 +256,7 @@ def test_a_server_that_a_lasting_rollout_has_stopped_runs_again() -> None:
 
 
 def test_a_sloppy_quorum_gets_definite_verdicts_under_faults_that_last_to_the_end() -> None:
-    assert all("unknown" in valid(run(DYNAMO, seed)[1]) for seed in range(4))
-    assert all(valid(run(DYNAMO | {"final": {}}, seed)[1]) == {True} for seed in range(12))
+    assert all(valid(run(DYNAMO, seed)[1]) == {True} for seed in range(12))
 
 
 def test_keys_that_the_final_calls_leave_out_keep_their_allowances(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -298,7 +297,7 @@ def test_the_phase_changes_only_the_metrics_of_the_final_state() -> None:
         "chaos": [{"at": "3s", "crash": {"nodes": "db1"}}],
         "check": ["linearizable", "writes-kept", "liveness of db"],
     }
-    _, plain = run(written, with_metrics=True)
+    _, plain = run(written | {"check": ["liveness of db"]}, with_metrics=True)
     recording, final = run(written | {"final": {"wait": "3s"}}, with_metrics=True)
     changed = {name for name in plain.metrics | final.metrics if plain.metrics.get(name) != final.metrics.get(name)}
     # Each of the three client nodes handles one more message, which stops its workload.
@@ -376,7 +375,6 @@ def test_mistakes_are_reported_with_their_line(
 @pytest.mark.parametrize(
     ("keys", "warning"),
     [
-        ({"final": {"wait": "100ms"}}, "to finish its background work"),
         ({"system": "transactions", "workload": "predicate", "check": ["predicate"]}, "has no final calls"),
     ],
 )

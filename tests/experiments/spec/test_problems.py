@@ -357,7 +357,7 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
             "which is 80min: a tombstone must outlive",
         ),
         (
-            {"system": "dynamo", "workload": "siblings", "check": "[writes-kept]"},
+            {"system": "dynamo", "workload": "siblings", "check": "[deletes-final]"},
             "workload.siblings.settle",
             "some seconds that only read",
         ),

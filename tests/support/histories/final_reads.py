@@ -11,7 +11,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.measure.recording.recording import FinalRecord
 
-SERVERS, FINAL_MS = 3, 1_000
+SERVERS, FINAL_MS = 3, 1_500  # a second after the heal, when a system has settled
 
 
 def operation(process, function, begin_ms, end_ms, outcome="ok", value=None, result=None):

@@ -199,5 +199,6 @@ CARTS_KEPT = Checker(
     models=("carts",),
     bytes_an_operation=400,
     reads_the_end=True,
+    judges_losses=True,
     properties=("changes of several regions are kept",),
 )

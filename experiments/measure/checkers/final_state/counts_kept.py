@@ -115,5 +115,6 @@ COUNTS_KEPT = Checker(
     models=("changes",),
     bytes_an_operation=400,
     reads_the_end=True,
+    judges_losses=True,
     properties=("changes of several regions are kept",),
 )

@@ -22,8 +22,7 @@ TAKE = "take"  # the function by which consumers hand a message to an inbox
 LACKING = "the last read lacks {:,} of the acknowledged messages"
 TOO_SOON = LACKING + (
     ", but it came too early, before the consumers had finished. "
-    "Give the workload a longer settle time, in which it only reads while all consumers run (with a queue, longer "
-    "than its visibility and wait together), and record events"
+    "If they are only slow, raise `final.wait`; and record events"
 )
 NO_MESSAGE = "no message was acknowledged before the last read"
 
@@ -66,11 +65,7 @@ def effects_in(
         message.value for message in last.asked if message.outcome != "fail" and message.invoke_ns <= last.return_ns
     }
     lost = [message for message in last.acknowledged if not effects[message]]
-    is_too_soon = (
-        bool(lost)
-        and not (run and run.is_settled)
-        and (_is_taking(events, last.invoke_ns) if run is None else _may_yet_come(run.whole or run, last))
-    )
+    is_too_soon = bool(lost) and (_is_taking(events, last.invoke_ns) if run is None else _may_yet_come(run, last))
     return Effects(
         certain=len(last.acknowledged),
         lost=lost,
@@ -82,10 +77,14 @@ def effects_in(
 
 
 def _may_yet_come(run: Recording, last: LastRead) -> bool:
-    """Whether messages may still have been on their way at the read; always if the services' calls are not recorded."""
-    is_unrecorded = len(run.topology.services) > 1 and not any(of_kinds(run.events, CallBegan))
-    read_ns = last.invoke_ns
-    return is_unrecorded or _is_taking(run.events, read_ns) or _has_backlog(run, read_ns) or _is_queued(run, last)
+    """Whether messages may still have been on their way at the read.
+
+    If the services' calls are not recorded, only the wait of a final phase rules that out.
+    """
+    whole, read_ns = run.whole or run, last.invoke_ns
+    if len(whole.topology.services) > 1 and not any(of_kinds(whole.events, CallBegan)):
+        return not run.is_settled
+    return _is_taking(whole.events, read_ns) or _has_backlog(whole, read_ns) or _is_queued(whole, last)
 
 
 def _is_taking(events: Iterable[Observed], read_ns: int) -> bool:
@@ -256,6 +255,7 @@ DELIVERED = Checker(
     models=("messages",),
     bytes_an_operation=400,
     reads_the_end=True,
+    judges_losses=True,
     finds=("lost-write", "duplicate-delivery", "phantom-element"),
     properties=("one effect for each message",),
 )

@@ -404,6 +404,7 @@ WRITES_KEPT = Checker(
     partial(_by_last_reads, acknowledged_kept),
     models=SIBLINGS,
     reads_the_end=True,
+    judges_losses=True,
     finds=("lost-write", "lost-update"),
     properties=("acknowledged writes are kept",),
     bytes_an_operation=0,

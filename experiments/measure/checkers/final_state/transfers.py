@@ -198,5 +198,6 @@ TRANSFERS_KEPT = Checker(
     models=("transfers",),
     bytes_an_operation=400,
     reads_the_end=True,
+    judges_losses=True,
     properties=("transfers happen as a whole",),
 )

@@ -171,7 +171,9 @@ def _of_run(run: Recording) -> Verdict:
     return _verdict(run.history, 0, reads, server_names(run))
 
 
-_counter = partial(Checker, of_run=_of_run, bytes_an_operation=200, reads_files=True, reads_the_end=True)
+_counter = partial(
+    Checker, of_run=_of_run, bytes_an_operation=200, reads_files=True, reads_the_end=True, judges_losses=True
+)
 
 G_COUNTER = _counter("g-counter", g_counter, models=("g-counter",))
 

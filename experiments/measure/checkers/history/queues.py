@@ -269,6 +269,7 @@ TOTAL_QUEUE = Checker(
     models=("fifo-queue", "unordered-queue"),
     bytes_an_operation=400,
     reads_the_end=True,
+    judges_losses=True,
     compares_servers=True,
     finds=("lost-write", "phantom-element"),
 )

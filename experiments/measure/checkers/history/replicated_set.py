@@ -144,6 +144,7 @@ FINAL_READS = Checker(
     models=("linearizable-set",),
     bytes_an_operation=800,
     reads_the_end=True,
+    judges_losses=True,
     finds=("lost-write", "phantom-element"),
     compares_servers=True,
 )

@@ -216,6 +216,7 @@ SET = Checker(
     models=("linearizable-set",),
     bytes_an_operation=400,
     reads_the_end=True,
+    judges_losses=True,
     finds=("phantom-element",),
 )
 
@@ -225,5 +226,6 @@ SET_FULL = Checker(
     models=("linearizable-set",),
     bytes_an_operation=800,
     reads_the_end=True,
+    judges_losses=True,
     finds=("lost-write", "phantom-element"),
 )

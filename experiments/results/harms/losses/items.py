@@ -143,7 +143,9 @@ def _missing_messages(judged: JudgedRun) -> Iterator[Missing]:
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         return _not_among(read.result, writes, read)
 
-    return _of_services(judged.recording, "messages", lacked)
+    may_yet_come = "lost_messages" not in judged.metrics  # it has no value while consumers are at work
+    for write, fate in _of_services(judged.recording, "messages", lacked):
+        yield write, "unknown" if fate == "lost" and may_yet_come else fate
 
 
 def _missing_orders(judged: JudgedRun) -> Iterator[Missing]:

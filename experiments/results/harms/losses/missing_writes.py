@@ -11,6 +11,7 @@ from typing import Literal, TypeAlias, TypeVar
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.experiments.measure.checkers.final_reads import why_too_early
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.measure.metrics.missed_writes import Writes, keys_of, keys_of_piece
 from splitbrain.experiments.measure.recording import Recording
@@ -21,7 +22,7 @@ WriteId = TypeVar("WriteId")
 Fate: TypeAlias = Literal[
     "lost",  # every server's final read lacks it, or there is another proof
     "overwritten",  # by a write that had not seen it, in a store that keeps the last write
-    "unknown",  # a server whose final read failed may have it
+    "unknown",  # a server whose final read failed may have it, or the final reads came too early
     "unproven",  # only an ordinary read lacks it
 ]
 Servers: TypeAlias = frozenset[NodeId]
@@ -98,7 +99,11 @@ class LastReads:
         if reads[0].process not in self._final_servers:
             return "unproven"
         servers = {self._final_servers[read.process] for read in reads}
-        return "lost" if servers >= self._asked_finally[reads[0].workload] else "unknown"
+        return "lost" if servers >= self._asked_finally[reads[0].workload] and self._had_settled else "unknown"
+
+    @cached_property
+    def _had_settled(self) -> bool:
+        return not why_too_early(self._recording)
 
     @cached_property
     def _asked_finally(self) -> dict[str, set[NodeId]]:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from splitbrain.experiments.define.spec.models import ExperimentFile
-from splitbrain.experiments.define.spec.parts import systems_of, workloads_of
+from splitbrain.experiments.define.spec.parts import has_final, systems_of, workloads_of
 from splitbrain.experiments.define.spec.real_checks import has_roles
 from splitbrain.experiments.tools.search.hunt.failpoint_faults import fails_calls
 from splitbrain.experiments.tools.search.hunt.search_space import SearchSpace
@@ -15,7 +15,7 @@ CALM_SHARE = 0.25  # of a run without final reads, in which clients get to see w
 
 def for_servers(space: SearchSpace, file: ExperimentFile, sets: Mapping[str, str]) -> tuple[SearchSpace, list[str]]:
     """The search space with a calm end, and with leaders as targets only if a probe can tell them."""
-    if "calm" not in file.hunt.model_fields_set and file.final is None and not space.calm_ns:
+    if "calm" not in file.hunt.model_fields_set and not has_final(file) and not space.calm_ns:
         space = space._replace(calm_ns=int(space.duration_ns * CALM_SHARE))
     if any(workloads_of(file)):
         space = space._replace(sometimes=(*space.sometimes, SOME_ANSWERED))

@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 import yaml
+from support.plans.without_final import Found, found_without_final_reads
 
 import splitbrain
 from splitbrain.actors.history import Operation
@@ -79,15 +80,15 @@ CUT = "{at: 1s, partition: {between: [bank, east]}, for: %s}"
 ALONE = "{at: 1s, partition: {isolate: store2}, for: %s}"
 
 
-def run_of(text: str, settings: str, chaos: str, store: Path) -> splitbrain.Run:
+def run_of(text: str, settings: str, chaos: str) -> Found:
     """A run of 10 s, whose writes end at 2 s."""
     text = text.replace("REGIONS", REGIONS).replace("SETTINGS", settings)
     document = yaml.safe_load(f"name: held-up\nseed: 1\nduration: 10s\nchaos: [{chaos}]{text}")
-    return splitbrain.run(document, store=store).runs[0]
+    return found_without_final_reads(document)
 
 
-def verdict_on(text: str, settings: str, chaos: str, store: Path) -> Any:
-    (verdict,) = run_of(text, settings, chaos, store).verdicts.values()
+def verdict_on(text: str, settings: str, chaos: str) -> Any:
+    (verdict,) = run_of(text, settings, chaos).verdicts.values()
     return verdict
 
 
@@ -158,23 +159,23 @@ HELD_UP = {
 
 @pytest.mark.parametrize(("text", "settings", "chaos"), HELD_UP.values(), ids=HELD_UP)
 @pytest.mark.sampled(every=4)
-def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str, tmp_path: Path) -> None:
-    run = run_of(text, settings, chaos, tmp_path)
+def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str) -> None:
+    run = run_of(text, settings, chaos)
     (verdict,) = run.verdicts.values()
     assert (verdict.valid, "end all faults earlier" in verdict.reason) == ("unknown", True)
     assert not any(run.metrics.get(name) for name in LOSSES)
 
 
-def test_work_whose_calls_are_not_recorded_is_unknown(tmp_path: Path) -> None:
-    verdict = verdict_on(f"{SAGA}record: history", "", CUT % "7500ms", tmp_path)
+def test_work_whose_calls_are_not_recorded_is_unknown() -> None:
+    verdict = verdict_on(f"{SAGA}record: history", "", CUT % "7500ms")
     assert (verdict.valid, "use record: events" in verdict.reason) == ("unknown", True)
 
 
 @pytest.mark.parametrize(
     ("text", "chaos"), [(SAGA, CUT % "1s"), (COUNTS, ALONE % "1s"), (CARTS, ALONE % "1s"), (STORE, APART % "1s")]
 )
-def test_the_remedy_helps(text: str, chaos: str, tmp_path: Path) -> None:
-    assert verdict_on(text, "", chaos, tmp_path).valid is True
+def test_the_remedy_helps(text: str, chaos: str) -> None:
+    assert verdict_on(text, "", chaos).valid is True
 
 
 @pytest.mark.parametrize(
@@ -185,26 +186,26 @@ def test_the_remedy_helps(text: str, chaos: str, tmp_path: Path) -> None:
         "{at: 3s, configure: {nodes: bank, setting: tries, to: 2}}",
     ],
 )
-def test_a_lasting_fault_that_delays_nothing_excuses_nothing(lasting: str, tmp_path: Path) -> None:
+def test_a_lasting_fault_that_delays_nothing_excuses_nothing(lasting: str) -> None:
     chaos = f"{lasting}, {{at: 500ms, half_open: {{nodes: east1}}, for: 900ms}}"
-    assert verdict_on(SAGA, "timeout: 100ms, tries: 1, mutant: unanswered-kept", chaos, tmp_path).valid is False
+    assert verdict_on(SAGA, "timeout: 100ms, tries: 1, mutant: unanswered-kept", chaos).valid is False
 
 
-def test_a_write_whose_only_copy_is_down_for_good_is_lost(tmp_path: Path) -> None:
+def test_a_write_whose_only_copy_is_down_for_good_is_lost() -> None:
     chaos = "{at: 500ms, partition: {isolate: n2}, for: 1500ms}, {at: 2s, crash: {nodes: n2}}"
-    assert verdict_on(STORE, "probe_every: 100ms, probe_timeout: 40ms", chaos, tmp_path).valid is False
+    assert verdict_on(STORE, "probe_every: 100ms, probe_timeout: 40ms", chaos).valid is False
 
 
-def test_a_partition_excuses_no_store_whose_quorums_overlap(tmp_path: Path) -> None:
+def test_a_partition_excuses_no_store_whose_quorums_overlap() -> None:
     text = STORE.replace("r: 1, w: 1", "quorum: strict, conflicts: lww")
-    assert verdict_on(text, "", "{at: 500ms, partition: {isolate: n2}}", tmp_path).valid is False
+    assert verdict_on(text, "", "{at: 500ms, partition: {isolate: n2}}").valid is False
 
 
 @pytest.mark.parametrize("fault", ["crash", "failed_fsync", "remove_node", "wipe"])
-def test_a_server_that_is_gone_excuses_no_loss(fault: str, tmp_path: Path) -> None:
+def test_a_server_that_is_gone_excuses_no_loss(fault: str) -> None:
     chaos = f"{APART % '500ms'}, {{at: 1s, {fault}: {{nodes: n3}}}}"
     text = STORE.replace("3}", "5}").replace("r: 1, w: 1", "conflicts: lww")
-    assert verdict_on(text, "", chaos, tmp_path).valid is False
+    assert verdict_on(text, "", chaos).valid is False
 
 
 @pytest.mark.parametrize("checker", ["writes-kept", "writes-kept of asked"])
@@ -212,11 +213,9 @@ def test_a_server_that_is_gone_excuses_no_loss(fault: str, tmp_path: Path) -> No
     ("settings", "alone", "valid"),
     [("", "other2", False), ("quorum: strict", "asked2", False), ("", "asked2", "unknown")],
 )
-def test_only_the_store_that_is_asked_counts(
-    checker: str, settings: str, alone: str, valid: Any, tmp_path: Path
-) -> None:
+def test_only_the_store_that_is_asked_counts(checker: str, settings: str, alone: str, valid: Any) -> None:
     text = TWO_STORES.replace("writes-kept", checker)
-    assert verdict_on(text, settings, f"{{at: 500ms, partition: {{isolate: {alone}}}}}", tmp_path).valid == valid
+    assert verdict_on(text, settings, f"{{at: 500ms, partition: {{isolate: {alone}}}}}").valid == valid
 
 
 def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
@@ -229,22 +228,20 @@ def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
     assert 2 * SECOND < max(span.end_ns for span in held_up_in(load_recording(plan.parent))) < 7 * SECOND
 
 
-def test_a_workloads_own_quorums_that_overlap_excuse_nothing(tmp_path: Path) -> None:
+def test_a_workloads_own_quorums_that_overlap_excuse_nothing() -> None:
     text = OWN_LEVELS.replace("r: 1, w: 1", "r: 2, w: 2")
-    assert (
-        verdict_on(text, "r: 1, w: 1, conflicts: lww", "{at: 500ms, partition: {isolate: n2}}", tmp_path).valid is False
-    )
+    assert verdict_on(text, "r: 1, w: 1, conflicts: lww", "{at: 500ms, partition: {isolate: n2}}").valid is False
 
 
-def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_workload_asked_for(tmp_path: Path) -> None:
+def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_workload_asked_for() -> None:
     chaos = "{at: 500ms, partition: {isolate: n2}, for: 1600ms}, {at: 2s, crash: {nodes: n2}, for: 200ms}"
-    run = run_of(OWN_LEVELS, QUICK_MEMORY, chaos, tmp_path)
+    run = run_of(OWN_LEVELS, QUICK_MEMORY, chaos)
     assert (run.metrics["writes_lost"] > 0, run.verdicts["writes-kept"].valid) == (True, True)
 
 
-def test_a_recent_change_of_a_cart_does_not_excuse_the_loss_of_an_old_item(tmp_path: Path) -> None:
+def test_a_recent_change_of_a_cart_does_not_excuse_the_loss_of_an_old_item() -> None:
     text = CARTS.replace("add-wins-set", "last-writer").replace("30/s, settle: 8s", "60/s, keys: 3, reads: 20%")
-    run = run_of(text, "", "", tmp_path)
+    run = run_of(text, "", "")
     assert (run.verdicts["carts-kept"].valid, run.metrics["items_lost"] > 0) == (False, True)
 
 
@@ -267,19 +264,19 @@ def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
         (f"quorum: strict, {QUICK_MEMORY}", "storage: memory, w: 1", "{at: 3s, crash: {nodes: asked1}, for: 200ms}"),
     ],
 )
-def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, chaos: str, tmp_path: Path) -> None:
+def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, chaos: str) -> None:
     text = TWO_STORES.replace("dynamo: {}", f"dynamo: {{{other}}}").replace("30/s", "100/s")
-    run = run_of(text, asked, chaos, tmp_path)
+    run = run_of(text, asked, chaos)
     assert (run.verdicts["writes-kept"].valid, run.metrics["writes_lost"] > 0) == (False, True)
 
 
 @pytest.mark.parametrize("record", ["events", "history"])
-def test_a_store_in_memory_may_lose_its_writes_with_all_replicas(record: str, tmp_path: Path) -> None:
+def test_a_store_in_memory_may_lose_its_writes_with_all_replicas(record: str) -> None:
     chaos = "{at: 2100ms, crash: {nodes: all}, for: 200ms, max_affected: all}"
-    assert verdict_on(f"{IN_MEMORY}record: {record}", "", chaos, tmp_path).valid is True
+    assert verdict_on(f"{IN_MEMORY}record: {record}", "", chaos).valid is True
 
 
-def test_another_workloads_lower_level_excuses_no_loss(tmp_path: Path) -> None:
+def test_another_workloads_lower_level_excuses_no_loss() -> None:
     text = """
 cluster: {nodes: 3}
 system: {dynamo: {quorum: strict, conflicts: lww, SETTINGS}}
@@ -288,4 +285,4 @@ workload:
   - {name: hasty, siblings: {w: 1, clients: 1, rate: 5/s, keys: 2, settle: 8s}}
 check: [writes-kept]
 """
-    assert verdict_on(text, QUICK_MEMORY, "{at: 3s, crash: {nodes: n1}, for: 200ms}", tmp_path).valid is False
+    assert verdict_on(text, QUICK_MEMORY, "{at: 3s, crash: {nodes: n1}, for: 200ms}").valid is False

@@ -22,7 +22,6 @@ def test_a_recovery_lasts_from_the_injection_to_the_first_answer_after_the_failu
     assert metrics["faults_injected"] == 4
     assert metrics["faults_injected[fault=crash]"] == 3
     assert metrics["unrecovered"] == 0
-    assert metrics["recoveries_cut_short"] == 0
 
 
 def test_the_median_recovery_is_the_middle_one():
@@ -43,12 +42,11 @@ def test_a_later_failure_prolongs_the_recovery_if_less_than_90_percent_were_up_m
     assert metrics_of(history, faults=[CRASH])["recovery_max_ms"] == recovery_ms
 
 
-def test_a_recovery_ends_at_the_next_fault_or_when_clients_stop_sending():
+def test_a_recovery_lasts_through_later_faults_until_clients_stop_sending():
     faults = [CRASH, fault("crash", 5_000, 5_500), fault("pause", 8_000, 8_500)]
     metrics = metrics_of(every_100_ms((3_000, 11_000)), faults=faults)
-    assert metrics["recoveries_cut_short"] == 2
-    assert metrics["unrecovered"] == 1
-    assert metrics["recovery_p50_ms[fault=crash]"] == 5_000 - 3_000
+    assert metrics["unrecovered"] == 3
+    assert metrics["recovery_max_ms[fault=crash]"] == 11_000 - 3_000
     assert metrics["recovery_max_ms[fault=pause]"] == 11_000 - 8_000
 
 

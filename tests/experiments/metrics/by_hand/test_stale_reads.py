@@ -1,9 +1,9 @@
 """Stale reads and lost writes of registers and sets."""
 
 import pytest
-from support.histories.timelines import US, fail, info, metrics_of, ok
+from support.histories.timelines import EU, US, fail, info, metrics_of, ok
 
-from splitbrain.actors.final_reads import FinalReadSent
+from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.recording.recording import FinalRecord
 
@@ -14,7 +14,8 @@ def with_final_reads(history, results, model):
     """The metrics of a history after which each server's final read has one of these results."""
     reads = [ok(11_500, 10, result=result, process=server) for server, result in enumerate(results)]
     events = [(11_500, US, FinalReadSent(server, server)) for server in range(len(results))]
-    final = FinalRecord(healed_ns=11_000 * MS, wait_from_ns=11_100 * MS, reads_from_ns=11_500 * MS)
+    events += [(11_500, US, FinalReadsLeft(len(results))), (11_500, EU, FinalReadsLeft(0))]
+    final = FinalRecord(healed_ns=10_500 * MS, wait_from_ns=11_100 * MS, reads_from_ns=11_500 * MS)
     return metrics_of(history + reads, events=events, final=final, model=model)
 
 

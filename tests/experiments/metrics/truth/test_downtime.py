@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.metrics import columns, measure, recoveries
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 
 RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
-COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "recoveries_cut_short", "faults_injected")
+COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "faults_injected")
 COVERS += ("downtime_ms", "downtime_is_bound")
 
 CLOSE_MS = 150  # several times the mean time between two operations of a region
@@ -46,10 +46,9 @@ def test_an_unrelated_fault_changes_nothing_about_the_outage_of_a_region(at_ms: 
     for label, up in (("", 0.8), ("[service=api]", 0.8), ("[op=write]", 0.8), ("[region=eu]", 0.6), ("[region=us]", 1)):
         assert found[f"uptime{label}"] == pytest.approx(up, abs=0.03), label
     assert (found["faults_injected"], found["faults_injected[fault=pause]"], found["unrecovered"]) == (2, 1, 0)
-    is_amid = 3_000 < at_ms < 5_000
-    assert is_lower_bound("recovery_max_ms[fault=pause]", found) == is_amid
+    assert not is_lower_bound("recovery_max_ms[fault=pause]", found)
     for name in RECOVERIES:
-        assert found[f"{name}[fault=pause]"] == pytest.approx(at_ms - 3_000 if is_amid else 2_000, abs=CLOSE_MS)
+        assert found[f"{name}[fault=pause]"] == pytest.approx(2_000, abs=CLOSE_MS)
 
 
 @pytest.mark.parametrize("margin_ms", [100, 1_000, 2_500])
