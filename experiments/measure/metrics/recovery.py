@@ -79,7 +79,7 @@ def recoveries_of(recording: Recording, clients: ServedBatches) -> list[Recovery
     spans = [Span(*times_ns) for times_ns in pairwise([*starts_ns, stop_ns])]
     outcomes = _outcomes(recording, clients, [_window(span, stop_ns) for span in spans])
     # Users may have recovered in the last second before the next fault.
-    unseen = [span for span, outcome in outcomes.items() if not outcome.is_seen and span.end_ns < stop_ns]
+    unseen = [span for span in spans[:-1] if span not in outcomes or not outcomes[span].is_seen]
     if unseen:
         outcomes |= _outcomes(recording, clients, [_Window(span, judged=span) for span in unseen])
     by_start = _until_recovered(outcomes)
