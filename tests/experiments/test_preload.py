@@ -80,7 +80,7 @@ def test_a_failed_write_comes_again_after_the_others():
 
 def test_only_a_file_that_preloads_gets_a_final_phase_in_its_plan():
     assert plan_of(document({"register": {"preload": 0}})).final is None
-    assert plan_of(document({"register": {"preload": 1}})).final.wait_ns == 10 * 10**9
+    assert plan_of(document({"register": {"preload": 1}})).final.wait_ns == 40 * 10**9
     assert plan_of(document({"register": {"preload": 1}}, final={"wait": "3s"})).final.wait_ns == 3 * 10**9
 
 

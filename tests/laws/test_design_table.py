@@ -147,7 +147,7 @@ def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_pat
         "cluster.fsync": ["1ms", "2ms", "3ms", "4ms", "5ms"],
     }
     wipe = [{"at": "1s", "wipe": {"nodes": "all"}, "max_affected": "all"}]
-    keys = {"system": "dynamo", "workload": {"set": {"rate": "20/s"}}, "final": {"wait": "100ms"}, "check": ["set"]}
+    keys = {"system": "dynamo", "workload": {"set": {"rate": "20/s"}}, "check": ["set"]}
     file = write(tmp_path, experiment(matrix=matrix, chaos=wipe, duration="2s", warm_up="0s", **keys))
     document = command("run", file, "--jobs", 1, "--json").document
     rows, screen = document["verdict"]["table"]["rows"], command("compare").out

@@ -73,7 +73,7 @@ def losses_of(
             if item.is_written_in(recording):
                 for write, fate in item.missing(judged):
                     if do_all_reads_lack(fate):  # `lacking.py` counts the others
-                        tallies[fate].add(write)
+                        tallies["unknown" if fate == "early" else fate].add(write)
         except UNREADABLE:
             may_have_unseen_loss = True
         if tallies:  # even a missing write that is not proven lost leaves a doubt

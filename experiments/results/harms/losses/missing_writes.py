@@ -22,7 +22,8 @@ WriteId = TypeVar("WriteId")
 Fate: TypeAlias = Literal[
     "lost",  # every server's final read lacks it, or there is another proof
     "overwritten",  # by a write that had not seen it, in a store that keeps the last write
-    "unknown",  # a server whose final read failed may have it, or the final reads came too early
+    "unknown",  # a server whose final read failed may have it
+    "early",  # every server's final read lacks it, but the system had not settled
     "unproven",  # only an ordinary read lacks it
 ]
 Servers: TypeAlias = frozenset[NodeId]
@@ -99,7 +100,9 @@ class LastReads:
         if reads[0].process not in self._final_servers:
             return "unproven"
         servers = {self._final_servers[read.process] for read in reads}
-        return "lost" if servers >= self._asked_finally[reads[0].workload] and self._had_settled else "unknown"
+        if not servers >= self._asked_finally[reads[0].workload]:
+            return "unknown"
+        return "lost" if self._had_settled else "early"
 
     @cached_property
     def _had_settled(self) -> bool:

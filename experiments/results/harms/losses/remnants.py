@@ -23,7 +23,7 @@ def proven_remnants(recording: Recording, metrics: Metrics) -> dict[str, int]:
         if metrics.get(name):
             with suppress(*UNREADABLE):
                 fates = [fate for _, fate in missing_of_keys(recording, model, lacked)]
-                counts[name] = min(fates.count("lost"), int(metrics[name]))
+                counts[name] = min(fates.count("lost") + fates.count("early"), int(metrics[name]))
     return counts
 
 
