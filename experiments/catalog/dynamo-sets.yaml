@@ -12,7 +12,6 @@ duration: 10s
 seed: 1
 chaos:
   - {at: 2s, partition: {isolate: [n1, n2]}, for: 6s}
-final: {}
 variants:
   union: {system.dynamo.conflicts: dvv}
   lww: {system.dynamo.conflicts: lww}

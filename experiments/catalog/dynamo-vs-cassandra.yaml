@@ -5,7 +5,7 @@ name: dynamo-vs-cassandra
 description: Does a failure harm the same users of the emulated Dynamo as of real Cassandra, and for as long?
 duration: 53s # a server takes clients 9 s after its restart
 chaos: []
-final: {}
+final: {wait: 40s} # what the model waits by default, since a hint can take 30 s
 variants:
   model-quorum: {system: {dynamo: {like: cassandra, r: quorum, w: quorum}}}
   cassandra-quorum: {}

@@ -27,6 +27,7 @@ from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import OWN
 from splitbrain.experiments.define.spec import Point, Spec
 from splitbrain.experiments.define.spec.fields import values_of_keys
+from splitbrain.experiments.define.spec.final_phase import final_of
 from splitbrain.experiments.define.spec.limits import MAX_ALL_CLIENTS
 from splitbrain.experiments.define.spec.messages import LIKE
 from splitbrain.experiments.define.spec.models import CLUSTER_OTHERWISE, ExperimentFile, checks_of
@@ -35,7 +36,6 @@ from splitbrain.experiments.define.spec.own_functions import meters_in, metrics_
 from splitbrain.experiments.define.spec.parts import (
     ChosenSystem,
     NamedWorkload,
-    final_of,
     kind_in,
     latency_of,
     placed,

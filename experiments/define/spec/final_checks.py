@@ -5,10 +5,11 @@ from itertools import islice
 
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.user_class import user_frame
+from splitbrain.experiments.define.spec.final_phase import has_final
 from splitbrain.experiments.define.spec.limits import MAX_FINAL_READS
 from splitbrain.experiments.define.spec.models import ExperimentFile, FinalFile
 from splitbrain.experiments.define.spec.name_checks import functions_of
-from splitbrain.experiments.define.spec.parts import NamedWorkload, has_final, placed, systems_of, workloads_of
+from splitbrain.experiments.define.spec.parts import NamedWorkload, placed, systems_of, workloads_of
 from splitbrain.experiments.define.spec.problem import Finding
 from splitbrain.experiments.define.spec.systems import short_name
 

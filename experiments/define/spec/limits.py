@@ -19,6 +19,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import fields_of
+from splitbrain.experiments.define.spec.final_phase import final_of
 from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.idle_settings import is_idle
 from splitbrain.experiments.define.spec.kinds import Mistake
@@ -28,7 +29,6 @@ from splitbrain.experiments.define.spec.parts import (
     all_regions,
     chosen,
     fault_of_step,
-    final_of,
     model_of,
     placed,
     profile_in,

@@ -16,7 +16,6 @@ from splitbrain.actors.workload import MAX_CLIENTS, Workload, preload_of
 from splitbrain.actors.zones import whole_regions
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.final_phase import LONGEST_DEFAULT_WAIT_NS, SHORTEST_DEFAULT_WAIT_NS, FinalSettings
 from splitbrain.chaos.tolerance import Tolerance
 from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.control import DuringCall
@@ -27,19 +26,15 @@ from splitbrain.cluster.user_class import NoSuchClass, place_of
 from splitbrain.experiments.define.spec.client_pools import is_sizable, pool_shares
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
-from splitbrain.experiments.define.spec.loss_questions import asks_about_losses
 from splitbrain.experiments.define.spec.models import (
     MAX_NODES,
     ClusterFile,
     ExperimentFile,
-    FinalFile,
     ServiceFile,
-    checks_of,
 )
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.systems import CheckedTolerance, own_system
 from splitbrain.experiments.define.spec.workload_defaults import with_defaults
-from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.measure.workloads.named import load_workload
 
@@ -223,27 +218,6 @@ def _placed_systems(file: ExperimentFile) -> dict[str, tuple[Settings, tuple[str
         return {service: (system.settings, regions[service]) for service, system in systems_of(file).items()}
     except AttributeError, ValueError:
         return {}
-
-
-def has_final(file: ExperimentFile) -> bool:
-    """Whether a file's runs end with a final phase: it has the key, or it needs final reads."""
-    if file.final is not None or has_preload(file) or asks_about_losses(file):
-        return True
-    checkers = (CHECKERS[name] for name in checks_of(file) if name in CHECKERS)
-    return kind_in(file).has_default_final and any(checker.reads_the_end for checker in checkers)
-
-
-def final_of(file: ExperimentFile) -> FinalSettings | None:
-    """The final phase of a valid file. By default it waits until all its systems have settled."""
-    if not has_final(file):
-        return None
-    final = file.final or FinalFile()
-    wait_ns = final.wait
-    if wait_ns is None:
-        systems = systems_of(file).values()
-        settle_ns = max(max(system.kind.settle_times(system.settings, file.duration)) for system in systems)
-        wait_ns = min(max(settle_ns, SHORTEST_DEFAULT_WAIT_NS), LONGEST_DEFAULT_WAIT_NS)
-    return FinalSettings(wait_ns=wait_ns, timeout_ns=final.timeout)
 
 
 def has_preload(file: ExperimentFile) -> bool:

@@ -13,6 +13,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.models.distributions import longest_ns
 from splitbrain.experiments.define.spec.client_pools import apportion, given_regions
 from splitbrain.experiments.define.spec.final_checks import odd_final
+from splitbrain.experiments.define.spec.final_phase import final_of
 from splitbrain.experiments.define.spec.fitted import ON, every_step, schedule_of, why_left_out
 from splitbrain.experiments.define.spec.keyspace_checks import odd_keyspaces
 from splitbrain.experiments.define.spec.latency import INSIDE_REGION_RTT_MS, WRITTEN
@@ -23,7 +24,6 @@ from splitbrain.experiments.define.spec.parts import (
     all_regions,
     chosen,
     fault_of_step,
-    final_of,
     has_preload,
     kind_in,
     model_of,
@@ -75,12 +75,6 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
     yield from Warn.NO_VALUE.of(
         _unknown_labels(file), unknown_phases(file, variant), _metrics_of_other_workloads(file, variant)
     )
-    if final_of(file) is not None:
-        from splitbrain.experiments.define.spec.bounded_losses import (
-            unprovable_limits,  # lazy: most files have no `final`
-        )
-
-        yield from Warn.LOWER_BOUND.of(unprovable_limits(file, variant))
     for system, servers in zip(systems_of(file).values(), placed(file).values(), strict=True):
         for field, message in system.settings.misfits(len(servers)):
             yield Warn.SYSTEM_SETTINGS.at((*system.path, file_key(field)), message)

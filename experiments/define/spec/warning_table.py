@@ -30,10 +30,9 @@ class Warn(Enum):
     FEW_CLIENTS = "There are too few clients for the servers, or for the shares of the regions."
     FEW_KEYS = "There are too few keys for the servers, groups or partitions."
     SEPARATE_KEYS = "A workload seems meant to read what another writes, but has its own keys."
-    FINAL_READS = "The last reads are missing, or come before the system has settled."
+    FINAL_READS = "A workload has no final calls, or its `settle` is too short for a check of the last reads."
     UNCHECKED = "A checker can't judge this system, or not on this fabric, or the file checks nothing."
     NO_VALUE = "An expectation names a fault or a message type that no run has, or a metric of another workload."
-    LOWER_BOUND = "An expectation limits `writes_lost`, but a register can hide a lost write from the final reads."
     CLOSED_LOOP = "`availability` is expected of clients without a rate, which hardly notice an outage."
     FEW_RUNS = "A high percentile is judged from too few runs."
 

@@ -74,7 +74,7 @@ system: dynamo
 workload: {set: {rate: 30/s, keys: 4}}
 duration: 3s
 repeat: 3
-final: {wait: 2s}
+final: {}
 max_affected: all
 chaos: [{at: 2900ms, crash: {nodes: all}, for: 50ms}]
 variants: {disk: {}, memory: {system.dynamo.storage: memory}}
@@ -94,7 +94,7 @@ system: {dynamo: {r: 1, w: 2, quorum: strict, tombstones: keep, read_repair: non
 workload: {siblings: {rate: 60/s, keys: 30, mix: {get: 40%, put: 35%, delete: 25%}, timeout: 300ms}}
 chaos: [{at: 2s, crash: {nodes: n3}}]
 duration: 4s
-final: {}
+final: {wait: 10s}
 repeat: 3
 variants: {prompt: {system.dynamo.anti_entropy_every: 1s}, lagging: {system.dynamo.anti_entropy_every: 2min}}
 """
@@ -106,7 +106,7 @@ system:
 workload: {siblings: {rate: 300/s, keys: 150, mix: {get: 40%, put: 35%, delete: 25%}, timeout: 300ms}}
 chaos: [{at: 2s, crash: {nodes: n3}, for: 3s}]
 duration: 6s
-final: {}
+final: {wait: 10s}
 variants:
   keep: {system.dynamo.tombstones: keep, system.dynamo.anti_entropy_every: 500ms}
   grace: {system.dynamo.tombstones: grace, system.dynamo.anti_entropy_every: 1h}
@@ -348,7 +348,7 @@ def test_a_delete_that_only_lags_is_no_resurrection(tmp_path):
     assert (early["outcome"], "resurrected values" in early["reason"]) == ("undecided", True)
     limited = splitbrain("compare", "--fail-on", "worse", "--metric", "availability", store=tmp_path / "runs")
     assert "gate undecided, so it fails: --metric leaves out the " in limited.out
-    late, _ = gate_on(LAGGING_DELETES.replace("final: {}", "final: {wait: 300s}"), tmp_path)
+    late, _ = gate_on(LAGGING_DELETES.replace("wait: 10s", "wait: 300s"), tmp_path)
     assert not any(run.summary.metrics["resurrected"] for run in find_runs(tmp_path / "runs", "@last-group"))
     assert late["outcome"] == "passed"
 

@@ -203,8 +203,8 @@ def test_the_order_of_any_workload_is_a_file(write, value):
 
 def test_it_says_which_checks_orders_lack(write):
     code = PROTOCOL + "\n    def check(self):\n        assert self.pings >= 0\n"
-    notes = report_of(write(code, workload=SETS, check=["set"], safe_with_any_timing=False)).notes
-    assert notes == ["orders delay messages, so they are not checked by set; with `final` they are checked by set"]
+    notes = report_of(write(code, workload=SETS, check=["set", "staleness"], safe_with_any_timing=False)).notes
+    assert notes == ["orders delay messages, so they are not checked by staleness"]  # `set` has its final reads
 
 
 @pytest.mark.parametrize("final", [None, {"wait": "1s"}])

@@ -18,6 +18,7 @@ from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.sim.interrupts import watched
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.define.spec.command_line import check_values
+from splitbrain.experiments.define.spec.final_phase import final_of
 from splitbrain.experiments.define.spec.load import Spec, read_extended, spec_of, with_overrides
 from splitbrain.experiments.define.spec.models import ExperimentFile
 from splitbrain.experiments.define.spec.order import order_of
@@ -109,9 +110,11 @@ def read_target(
     if file.cluster.model_dump()["transport"] == "tcp":  # the steps of an order stand in for the transport
         is_in_order = True
         document["cluster"] = {key: value for key, value in document["cluster"].items() if key not in TCP_KEYS}
-    if has_final and file.final is None:
+    if has_final and final_of(file) is None:
         raise BadRequest(f"--final: {path} has no final phase; add the key `final`")
-    if not has_final:
+    if has_final:
+        document["final"] = document.get("final") or {}
+    else:
         document.pop("final", None)
     options = checks_on_simulator(file)
     checks = {name: holds_in_any_order(name, given, has_final=has_final) for name, given in options.items()}

@@ -2,8 +2,9 @@
 
 from collections.abc import Mapping
 
+from splitbrain.experiments.define.spec.final_phase import has_final
 from splitbrain.experiments.define.spec.models import ExperimentFile
-from splitbrain.experiments.define.spec.parts import has_final, systems_of, workloads_of
+from splitbrain.experiments.define.spec.parts import systems_of, workloads_of
 from splitbrain.experiments.define.spec.real_checks import has_roles
 from splitbrain.experiments.tools.search.hunt.failpoint_faults import fails_calls
 from splitbrain.experiments.tools.search.hunt.search_space import SearchSpace

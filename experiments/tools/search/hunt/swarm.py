@@ -24,6 +24,7 @@ from splitbrain.experiments.define.selection import Selection, selected, selects
 from splitbrain.experiments.define.spec.client_dirs import with_client_dirs
 from splitbrain.experiments.define.spec.document import Tree, tree_of
 from splitbrain.experiments.define.spec.fault_support import fault_support
+from splitbrain.experiments.define.spec.final_phase import asks_about_losses
 from splitbrain.experiments.define.spec.fitted import schedule_of
 from splitbrain.experiments.define.spec.limits import check_limits
 from splitbrain.experiments.define.spec.load import read_extended, spec_of, validate, with_overrides
@@ -251,6 +252,8 @@ def _search_space(tree: Tree, file: Any, variant: str | None, mutant: str | None
         base["system"] = _mutated(base["system"], mutant)
     if isinstance(base.get("workload"), str):
         base["workload"] = {base["workload"]: {}}
+    if asks_about_losses(file):  # so that orders and shrunk files keep the phase, whichever checks they keep
+        base["final"] = base.get("final") or {}
     return SearchSpace(
         base=base,
         variant=variant,
