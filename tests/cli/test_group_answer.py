@@ -65,7 +65,7 @@ def test_ids_heads_and_figures_are_whole(tmp_path: Path, name: str, variants: in
     assert {f"{number:08x}" for number in range(variants)} | set(names) | {"availability", "p99"} <= set(words)
     assert words.count("12,345.6") == variants * 2, "two in the line of a run"
     raw = text.partition("Raw metrics")[2]
-    assert raw.count("12 s") + raw.split().count("12,346/s") == copies * 3, "three in its variant's column"
+    assert raw.count("12 s") + raw.count("12,346/s") == copies * 3, "three in its variant's column"
     assert max(len(line.rstrip()) for line in text.splitlines()) <= 80
 
 

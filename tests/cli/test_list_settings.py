@@ -96,12 +96,15 @@ def test_a_condition_selects_what_python_does(store, first, second, third):
         ("runs.seed = 1 -- OR cluster.fsync=2ms", 1),
         ("run IN (SELECT run FROM settings s WHERE s.path = 'cluster.fsync' AND s.value = '2ms')", 6),
         ("cluster.fsync=2ms AND note != 'cluster.fsync=2ms' /* cluster.nope=1 */", 6),
-        ("system='x'' OR true OR '''", 0),
         ("faults=none AND cluster.cpu.byte=0", len(DESIGNS)),
     ],
 )
 def test_texts_and_comments_stay_what_they_are(store, condition, count):
     assert len(matching(store, condition)) == count
+
+
+def test_a_quoted_value_is_never_read_as_sql(store):
+    assert "x' OR true OR '" in refused(splitbrain("list", "--where", "system='x'' OR true OR '''", store=store))
 
 
 def test_a_run_without_the_setting_matches_neither_way(tmp_path):

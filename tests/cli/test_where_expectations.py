@@ -88,7 +88,7 @@ def test_a_condition_selects_the_runs_in_which_it_is_true(store, condition):
         ("latency_p99_ms[region=lan,op=write] = 150ms", 6),
         ("(linearizable is valid) IS NOT TRUE", 9),
         ("under own: availability \u2265 1", 6),
-        ("availability > 99", 0),
+        ("availability > 1", 0),
         ("p99[region=lan,op=write] < 2 * p50", 6),
         ("runs.availability > 0.9 AND seed % 2 = 0", 6),
         ("note = 'a AND availability > 9%' OR availability < 60% -- OR availability > 1%", 6),

@@ -12,9 +12,12 @@ from splitbrain.experiments.define.revision import REVISION
 RECORDED = json.loads(lzma.decompress((LAST / "behaviour.json.xz").read_bytes()))
 SUBCLASSES = ("subclass-raft", "subclass-dynamo")
 MARKS = {"commands": pytest.mark.smoke, "files": pytest.mark.smoke, "catalog": pytest.mark.long}
+NOT_OK = {"exit 0", ".runs[].expect[].holds is a boolean"}
+BROKEN = {"files": dict.fromkeys(("run final.yaml", "check @last", "run final.yaml --seed 2"), NOT_OK)}
+"""By scenario and step, the facts that the changelog withdraws: a limit on a register's lost writes is unknown."""
 CASES = [
-    pytest.param(scenario, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
-    for name, scenario in RECORDED.items()
+    pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
+    for name in RECORDED
     if name not in SUBCLASSES
 ]
 
@@ -23,11 +26,15 @@ def input_of(scenario):
     return json.dumps({key: scenario[key] for key in ("files", "steps")})
 
 
-@pytest.mark.parametrize("scenario", CASES)
-def test_exit_codes_and_keys_stay(scenario, tmp_path):
+@pytest.mark.parametrize("name", CASES)
+def test_exit_codes_and_keys_stay(name, tmp_path):
     """Values follow from the runs, so they are compared only while the revision is that of the release."""
+    scenario = RECORDED[name]
     today = observed(input_of(scenario), tmp_path)
     lost = {step: set(facts) - today[step] for step, facts in scenario["facts"].items()}
+    for step, withdrawn in BROKEN.get(name, {}).items():
+        assert "exit 1" in today[step]
+        lost[step] -= withdrawn
     values = {step: {fact for fact in facts if " = " in fact} for step, facts in lost.items()}
     assert_none_lost({step: facts - values[step] for step, facts in lost.items()})
     if REVISION == LAST_REVISION:

@@ -8,6 +8,8 @@ from support.command import refused, splitbrain
 
 import splitbrain as library
 from splitbrain.experiments.define.plan import encode
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec.load import load_spec
 from splitbrain.experiments.results.judge.judge import group_runs
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -137,11 +139,11 @@ def test_simulate_refuses(tmp_path):
 
 
 @pytest.mark.parametrize("system", ["postgres", "redis"])
-@pytest.mark.parametrize(("read_at", "paths"), [("leader", ["reads"]), ("near", [])])
-def test_reads_at_any_server_need_clients_that_read_near(tmp_path, system, read_at, paths):
-    text = ETCD.replace("etcd", f"{{{system}: {{reads: any}}}}").replace("20/s", f"20/s, read_at: {read_at}")
-    warnings = splitbrain("validate", written(tmp_path, text), "--json").document["warnings"]
-    assert [warning["path"].rpartition(".")[2] for warning in warnings] == paths
+@pytest.mark.parametrize(("reads", "read_at"), [("primary", "leader"), ("any", "near")])
+def test_reads_go_to_a_near_server_if_any_may_answer(tmp_path, system, reads, read_at):
+    text = ETCD.replace("etcd", f"{{{system}: {{reads: {reads}}}}}")
+    (plan,) = unfold(load_spec(written(tmp_path, text), fabric="ray"), fabric="ray")
+    assert plan.workloads[0].settings["read_at"] == read_at
 
 
 def test_the_library_hunts_with_the_reruns_of_the_command(tmp_path, monkeypatch):

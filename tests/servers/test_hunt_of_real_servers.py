@@ -29,7 +29,8 @@ def test_drawn_faults_are_supported_and_last_a_second_or_more(tmp_path):
         assert steps
         for step in steps:
             assert step.keys() - {"at", "for"} <= set(Etcd.supported_faults)
-            assert SECOND <= duration_ns(step["for"]) <= 8 * SECOND - duration_ns(step["at"])
+            if "restart" not in step:  # which has no `for`
+                assert SECOND <= duration_ns(step["for"]) <= 8 * SECOND - duration_ns(step["at"])
 
 
 @pytest.mark.ray

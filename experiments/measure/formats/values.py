@@ -28,7 +28,7 @@ class Truth(enum.Enum):
 SIMPLE = {int, str, float, type(None), msgspec.UnsetType, Truth}
 DEEPEST = 64  # limit on nesting; real histories have a depth of 3
 TOO_DEEP = f"nested deeper than {DEEPEST}"
-HEXADECIMAL_ID = re.compile(r"\d+[eE]\d+")  # programs print a float with a point, or with a sign before its exponent
+DIGITS_AROUND_E = re.compile(r"\d+[eE]\d+")  # programs print a float with a point, or with a sign before its exponent
 
 
 class TooDeep(ValueError):
@@ -42,7 +42,7 @@ def typed_value(text: str) -> Any:
 
 def _number_or_text(text: str) -> float | str:
     """A float, unless the text is an id such as 12e4567, or the float would also stand for other numbers."""
-    if HEXADECIMAL_ID.fullmatch(text):
+    if DIGITS_AROUND_E.fullmatch(text):
         return text
     number = float(text)
     exact = Decimal(text, Context(traps=[]))  # NaN if the exponent is beyond even a decimal's

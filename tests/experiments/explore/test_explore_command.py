@@ -255,7 +255,7 @@ def test_it_says_if_too_few_clients_limit_the_orders(explore):
         ("hunt-raft", (), "choose one with --variant: sticky, paper"),
         ("hunt-raft", ("--variant", "papr"), "paper"),
         (Counts, ("--after", "all"), "has no `order`"),
-        (Counts, ("--set", "check=[liveness]"), "late messages alone can fail it"),
+        (Counts, ("--set", "system=raft", "--set", "check=[liveness]"), "late messages alone can fail it"),
         (Counts, ("--set", "system=dynamo", "--set", "workload=siblings", *KEPT), "is checked only with --final"),
         (Counts, ("--final",), "has no final phase"),
         (Counts, ("--crashes", -1), "--crashes"),

@@ -43,7 +43,7 @@ def test_a_failed_check_is_counted_for_its_side_and_has_an_example(tmp_path):
     sides = variants(tmp_path, keys=[PASSED] * 3, lock=[FAILED, PASSED, FAILED])
     text = first_screen(sides)
     assert "4 of 6 runs ok" in text
-    assert re.search("check invariants passes .* passed in 3 of 3 failed in 2 of 3", periods_of(sides))
+    assert "check invariants passes check invariants fails in 2 of 3 runs" in periods_of(sides)
     assert re.search("lock: .*order7 was charged twice", text)
 
 

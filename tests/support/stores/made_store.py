@@ -8,6 +8,7 @@ import msgspec
 
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.results.store import Origin, Summary
+from splitbrain.experiments.results.store.folder import JOURNALS
 from splitbrain.experiments.results.store.index import LOCK, PLAN, SUMMARY
 
 PLAIN = Plan(
@@ -40,6 +41,7 @@ def make_run(
     folder.mkdir(parents=True)
     (folder / PLAN).write_bytes(msgspec.json.encode(msgspec.to_builtins(plan) | {"origin": origin}))
     (folder / LOCK).touch()
+    (folder / JOURNALS).mkdir()  # nothing was recorded; with neither journals nor tables the run would be damaged
     if ended:
         metrics = metrics if metrics is not None else {"latency_p99_ms": 100.0 + number, "availability": 1.0}
         summary = Summary(
