@@ -31,6 +31,7 @@ from splitbrain.experiments.define.spec.latency import HERE, WRITTEN
 from splitbrain.experiments.define.spec.load import read_extended, spec_of, with_overrides
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
 from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.stored_files import as_stored
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.description import PLAN
@@ -159,6 +160,8 @@ def _trees(run: StoredRun, plan: Plan, path: Path) -> Iterator[Tree]:
                     document = overrides.without(resolve_paths(tree, Path()), left_out).plain()
                     document = own | with_paths(document, kept) | {"seed": plan.seed} | _expectations(plan)
                     tree = tree_of(document, path.name)
+                    if run.plan.revision < REVISION:
+                        tree = as_stored(tree)
                     yield from (tree, *_with_round_trips(tree, plan))
 
 

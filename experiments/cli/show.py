@@ -68,10 +68,10 @@ def _lost_requests(runs: Sequence[StoredRun]) -> Iterator[str]:
     from splitbrain.experiments.results.store.verified import verify_ended_runs  # lazy: it loads the tables' readers
 
     for run in runs:
-        try:
-            verify_ended_runs([run])
-        except StoreError as error:
-            if stored_evidence(run.path) is None:
+        if stored_evidence(run.path) is None:
+            try:
+                verify_ended_runs([run])
+            except StoreError as error:
                 yield str(error)
 
 

@@ -36,6 +36,7 @@ from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.expect.judgement import Holds
 from splitbrain.experiments.measure.metrics import METRICS, Sample, after_warm_up, measure
 from splitbrain.experiments.measure.metrics.own import own_outcomes
+from splitbrain.experiments.measure.metrics.reading import may_be_bound
 from splitbrain.experiments.measure.metrics.sample import NoValue
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
@@ -50,6 +51,7 @@ from splitbrain.experiments.run.in_memory import MOST_BULKS, InMemoryRun
 
 DOCUMENT = "<document>"
 WITHOUT_MUTANT = 25  # times `MOST_BULKS`: its steps are the load of its file, and a run that is cut off shows nothing
+UNKNOWN_LIMIT = "a metric has no value, or is only a lower bound; `splitbrain run` on the file names the cause"
 OPT_OUT = "to share it on purpose, write `private_state: []` under `cluster:`"
 CRASHED = "no handler fails"
 """The violation reported when a node's code raises an exception, or never comes to rest."""
@@ -75,8 +77,9 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     met: tuple[str, ...] = ()  # the lines of `sometimes` that hold
     error: str | None = None  # the traceback, if some code failed
     is_cut_off: bool = False  # it took too many steps and was not checked
-    unknown: dict[str, str] = {}  # checker -> why it could not judge the run
+    unknown: dict[str, str] = {}  # checker or expectation on metrics -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
+    decided_limits: tuple[str, ...] = ()  # the expectations on metrics that it has met or missed
     violations: dict[str, tuple[Violation, ...]] = {}  # for each of `violated` what its reason is about
     mistakes: dict[str, str] = {}  # the user's own checks and metrics that are wrong themselves -> the error
     note: str | None = None  # why its programs ran in real time, though the plan did not say so
@@ -184,7 +187,11 @@ def try_plan(
     began_s, search = time.perf_counter(), LogSearch(sometimes)
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=with_digest, on_log=search.add)
     verdicts = {} if ran.is_cut_off else _verdicts(plan, ran.recording)
-    broken, error = {} if ran.is_cut_off else _violations(plan, ran.recording, verdicts), None
+    lines = {} if ran.is_cut_off else judged_lines(plan.expect, ran.recording, verdicts)
+    broken, error = _violations(plan, verdicts, lines), None
+    limits = {text: holds for text, (holds, _) in lines.items() if expect.parse(text).checker is None}
+    unknown = {name: verdict.reason for name, verdict in verdicts.items() if verdict.valid == "unknown"}
+    unknown |= {text: UNKNOWN_LIMIT for text, holds in limits.items() if holds == "unknown"}
     if ran.failure is not None:
         broken[CRASHED] = ran.failed
         error = "".join(traceback.format_exception(ran.failure))
@@ -202,8 +209,9 @@ def try_plan(
         mistakes={} if ran.is_cut_off else check_errors(verdicts) | _metric_errors((*plan.expect, *search.others), ran),
         error=error,
         gaps={} if ran.is_cut_off else (gaps_of if verdicts else gaps_without_checks)(plan, ran.recording),
-        unknown={name: verdict.reason for name, verdict in verdicts.items() if verdict.valid == "unknown"},
+        unknown=unknown,
         decided=tuple(name for name, verdict in verdicts.items() if verdict.valid != "unknown"),
+        decided_limits=tuple(text for text in limits if text not in unknown),
         is_cut_off=ran.is_cut_off,
         why_cut_off=ran.why_cut_off,
         unfollowed=ran.unfollowed,
@@ -310,7 +318,8 @@ def _has_mutant(plan: Plan) -> bool:
 
 def violations(plan: Plan, recording: Recording) -> dict[str, str]:
     """A run's violations: checker or line of `expect:` -> reason. An unknown verdict is not a violation."""
-    return _violations(plan, recording, _verdicts(plan, recording))
+    verdicts = _verdicts(plan, recording)
+    return _violations(plan, verdicts, judged_lines(plan.expect, recording, verdicts))
 
 
 def _verdicts(plan: Plan, recording: Recording) -> dict[str, Verdict]:
@@ -318,13 +327,12 @@ def _verdicts(plan: Plan, recording: Recording) -> dict[str, Verdict]:
         return verdicts_of(dict.fromkeys((*plan.check, *named_checkers(plan))), recording)
 
 
-def _violations(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict]) -> dict[str, str]:
+def _violations(plan: Plan, verdicts: Mapping[str, Verdict], lines: Mapping[str, tuple[Holds, Any]]) -> dict[str, str]:
     named = named_checkers(plan)
     invalid = {
         name: verdict.reason for name, verdict in verdicts.items() if verdict.valid is False and name not in named
     }
-    unmet = judged_lines(plan.expect, recording, verdicts).items()
-    return invalid | {text: f"{text}: it was {value}" for text, (holds, value) in unmet if holds is False}
+    return invalid | {text: f"{text}: it was {value}" for text, (holds, value) in lines.items() if holds is False}
 
 
 def lines_met(search: LogSearch, recording: Recording, verdicts: Mapping[str, Verdict]) -> tuple[str, ...]:
@@ -342,7 +350,7 @@ def judged_lines(
     named = [reference for line in lines.values() for reference in line.references]
     references = [reference for reference in named if reference.name in METRICS]
     needs_all = len(recording.topology.services) > 1 or recording.final is not None
-    if any(reference.labels or needs_all or reference.name == "downtime_ms" for reference in references):
+    if any(reference.labels or needs_all or may_be_bound(reference.name) for reference in references):
         metrics = measure(recording)
     elif references:
         counted = after_warm_up(recording)

@@ -47,7 +47,6 @@ INCIDENTAL = re.compile(
     r"|^\.faults\[\]\.metrics\."  # the metrics that a fault made worse, in `why`
 )
 """Facts that describe one run, and promise nothing about the next."""
-REMOVED_METRICS = ("recoveries_cut_short",)  # since the last release; the changelog has the upgrade steps
 
 
 def observed(scenario, folder):
@@ -58,9 +57,8 @@ def observed(scenario, folder):
 
 
 def is_promised(fact):
-    """Whether a fact is neither incidental nor about a removed setting or metric."""
-    name = fact.partition(" ")[0].rpartition(".")[2]
-    is_removed = name in ALWAYS or name.partition("[")[0] in REMOVED_METRICS
+    """Whether a fact is neither incidental nor about a removed setting."""
+    is_removed = fact.partition(" ")[0].rpartition(".")[2] in ALWAYS
     return not is_removed and not INCIDENTAL.search(fact)
 
 

@@ -8,11 +8,10 @@ from collections.abc import Iterator, Sequence
 from typing import Any, TypeAlias
 
 from splitbrain.actors.protocols.raft.settings import RaftSettings
-from splitbrain.actors.settings import Shards, planned_values, targets_in
+from splitbrain.actors.settings import planned_values
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import preload_of
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.targets import is_drawn
 from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.models import ExperimentFile
@@ -36,8 +35,6 @@ from splitbrain.experiments.text.plurals import counted
 Found: TypeAlias = Iterator[tuple[int, Named]]
 """Warnings, each with the index of a file that has it."""
 
-FEW_KEYS = 3  # per shard; with that mean, about one shard in twenty holds none
-FEW_KEYS_IN_ALL = 50  # the share of these that lies on given servers has a standard deviation of up to 7 points
 ENOUGH_KEYS = 100  # per server, in the remedy
 OF_CLIENTS = ("availability", "uptime", "latency", "throughput", "longest_outage", "recovery", "failed", "unknown")
 
@@ -77,9 +74,7 @@ def _few_keys(file: ExperimentFile) -> Iterator[Finding]:
             continue
         path, with_keys = (*workloads[0].path, "keys"), f"with {counted(keys, 'key')}"
         shards, servers = system.settings._shards(regions[service]), len(regions[service])
-        is_written = any("keys" in workload.given for workload in workloads)
-        is_limited = keys < keys_to_reach(shards)  # the default, only by the limit on final reads
-        if (is_written or is_limited) and _are_few(keys, shards, file) and _measures_faults(file):
+        if keys < keys_to_reach(shards) and _measures_faults(file):
             problem = "what a fault does depends on where they happen to lie, which is the same for every seed"
             yield path, f"{with_keys} on {servers:,} servers, {problem}; write keys: {ENOUGH_KEYS * servers}"
         elif hasattr(system.settings, "misfit_of_keys") and (problem := system.settings.misfit_of_keys(keys)):
@@ -94,20 +89,6 @@ def _key_count(workloads: Sequence[NamedWorkload]) -> int:
             return 0
         by_keyspace |= Counter({workload.effective_keyspace: keys})
     return by_keyspace.total() + sum(preload_of(workload.settings) for workload in workloads)
-
-
-def _are_few(keys: int, shards: Sequence[Shards], file: ExperimentFile) -> bool:
-    """Whether shards have few keys each, or a fault always hits the same of a few keys in all."""
-    per_shard = [keys * copies / total for total, copies in shards if copies < total]
-    if not per_shard:
-        return False
-    return min(per_shard) < FEW_KEYS or (keys < FEW_KEYS_IN_ALL and _names_servers(file))
-
-
-def _names_servers(file: ExperimentFile) -> bool:
-    """Whether a fault hits the same servers, and so the same keys, with every seed."""
-    faults = (fault_of_step(step) for _, step in every_step(schedule_of(file)) if chosen(step, FAULTS))
-    return any(not is_drawn(word) for fault in faults for _, word in targets_in(fault))
 
 
 def _measures_faults(file: ExperimentFile) -> bool:

@@ -54,7 +54,7 @@ def read_experiment(path: Path) -> Tree:
     if (rewritten := without_restart_ends(document)) != document:
         tree = tree_of(rewritten, str(path))
     if revision < REVISION or SWEEP_FILE.fullmatch(path.name):  # a sweep's copy does not tell its revision
-        tree = _as_stored(tree)
+        tree = as_stored(tree)
     if revision == REVISION:
         return tree
     whole_file = Mark(str(path), 0)
@@ -64,11 +64,12 @@ def read_experiment(path: Path) -> Tree:
     return overrides.merged(tree, overrides.at_path(REVISION_KEY, Tree(whole_file, revision), whole_file))
 
 
-def _as_stored(tree: Tree) -> Tree:
+def as_stored(tree: Tree) -> Tree:
+    """A tree whose values are marked as those of an earlier release, which accepted more."""
     if isinstance(tree.value, dict):
-        return replace(tree, value={key: _as_stored(inner) for key, inner in tree.value.items()})
+        return replace(tree, value={key: as_stored(inner) for key, inner in tree.value.items()})
     if isinstance(tree.value, list):
-        return replace(tree, value=[_as_stored(item) for item in tree.value])
+        return replace(tree, value=[as_stored(item) for item in tree.value])
     return replace(tree, is_stored=True)
 
 

@@ -9,6 +9,7 @@ import msgspec
 from splitbrain.experiments.measure.checkers.violation import Violation, bounded
 
 MOST_VIOLATIONS = 20
+NO_FINAL_PHASE = "the run has no final reads; run its file again, with this check or expectation"
 
 
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):

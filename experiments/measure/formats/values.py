@@ -2,9 +2,9 @@
 
 import enum
 import json
+import math
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from decimal import Context, Decimal
 from itertools import chain
 from typing import Any
 
@@ -28,6 +28,7 @@ class Truth(enum.Enum):
 SIMPLE = {int, str, float, type(None), msgspec.UnsetType, Truth}
 DEEPEST = 64  # limit on nesting; real histories have a depth of 3
 TOO_DEEP = f"nested deeper than {DEEPEST}"
+FLOAT_DIGITS = 17  # the most that programs print to tell two floats apart
 DIGITS_AROUND_E = re.compile(r"\d+[eE]\d+")  # programs print a float with a point, or with a sign before its exponent
 
 
@@ -41,12 +42,13 @@ def typed_value(text: str) -> Any:
 
 
 def _number_or_text(text: str) -> float | str:
-    """A float, unless the text is an id such as 12e4567, or the float would also stand for other numbers."""
-    if DIGITS_AROUND_E.fullmatch(text):
+    """A float, unless the text is an id such as 12e4567, or has more digits or a larger exponent than a float has."""
+    digits = text.lower().partition("e")[0].replace(".", "").strip("-0")
+    if DIGITS_AROUND_E.fullmatch(text) or len(digits) > FLOAT_DIGITS:
         return text
     number = float(text)
-    exact = Decimal(text, Context(traps=[]))  # NaN if the exponent is beyond even a decimal's
-    return number if Decimal(repr(number)) == exact else text
+    is_out_of_range = math.isinf(number) or (number == 0 and digits != "")
+    return text if is_out_of_range else number
 
 
 _OF_TYPED_VALUES = json.JSONDecoder(parse_float=_number_or_text)

@@ -39,7 +39,6 @@ from splitbrain.experiments.measure.metrics.outages import Span
 from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
 from splitbrain.experiments.measure.metrics.phases import phases_in
 from splitbrain.experiments.measure.metrics.programs import PROGRAMS
-from splitbrain.experiments.measure.metrics.reading import CUT_SHORT
 from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.measure.metrics.regions import REGIONS
 from splitbrain.experiments.measure.metrics.replicas import REPLICAS
@@ -116,8 +115,7 @@ def metric_definition(name: str) -> Metric:
 
 def own_among(names: Iterable[str]) -> list[str]:
     """The user's own metrics among those of some runs, each once."""
-    unlabelled = (name for name in dict.fromkeys(names) if not MetricName.parse(name).labels)
-    return [name for name in unlabelled if name not in METRICS and name != CUT_SHORT]
+    return [name for name in dict.fromkeys(names) if not MetricName.parse(name).labels and name not in METRICS]
 
 
 def measure(recording: Recording, views: Mapping[str, Recording] | None = None) -> dict[str, float | None]:

@@ -13,6 +13,7 @@ RECOVERY = (
     "ends with the recovery from that fault"
 )
 UNRECOVERED = "faults whose recovery time is only a lower bound (see `recovery_max_ms`), because the run ended too soon"
+CUT_SHORT = "faults whose recovery time is only a lower bound, and during whose recovery another fault began"
 
 
 def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
@@ -21,6 +22,13 @@ def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
 
 def _unrecovered(sample: Sample) -> int | None:
     return sum(row.open for row in sample.recoveries) if sample.recoveries else None
+
+
+def _cut_short(sample: Sample) -> int | None:
+    if not sample.recoveries:
+        return None
+    last_ns = max(fault.injected_ns for fault in sample.recording.faults)
+    return sum(row.open and row.injected_ns < last_ns for row in sample.recoveries)
 
 
 def _injected(sample: Sample) -> int:
@@ -48,5 +56,6 @@ FAULTS = (
     ),
     Metric("recovery_max_ms", "ms", f"longest {RECOVERY}", _recovery_ms(1000), "lower", 0.2, labels=BY),
     Metric("unrecovered", "count", UNRECOVERED, _unrecovered, "lower", labels=BY),
+    Metric("recoveries_cut_short", "count", CUT_SHORT, _cut_short, "lower", labels=BY),
     Metric("faults_injected", "count", "injections", _injected, labels=BY, of_run=True),
 )

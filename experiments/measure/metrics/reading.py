@@ -4,13 +4,10 @@ from collections.abc import Mapping
 
 from splitbrain.experiments.measure.metric_name import MetricName
 
-CUT_SHORT = "recoveries_cut_short"
-"""A count that only stored runs before revision 10 have, whose recovery times ended at the next fault."""
-
 _RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
 _BOUND_IF = {
     "downtime_ms": ("downtime_is_bound",),
-    **dict.fromkeys(_RECOVERIES, ("unrecovered", CUT_SHORT)),
+    **dict.fromkeys(_RECOVERIES, ("unrecovered", "recoveries_cut_short")),
 }
 
 LOSSES = ("writes_lost", "writes_missing", "lost_messages", "undelivered_messages", "events_lost", "items_lost")

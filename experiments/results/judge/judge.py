@@ -9,7 +9,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
-from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.verdict import NO_FINAL_PHASE, Verdict
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
@@ -29,7 +29,6 @@ CLIENTS = "clients"
 """The name of an extra verdict, added when clients were lost, learned too few outcomes, or preloaded too few keys."""
 PRIVATE_STATE = "private-state"
 """The name of an extra verdict, added when servers on Ray shared state without which the simulator fails them."""
-NO_FINAL_PHASE = "the run has no final reads; run its file again, with this check or expectation"
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):

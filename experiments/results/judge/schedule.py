@@ -1,7 +1,7 @@
 """Whether a schedule was carried out: its steps were tested, and its commands were carried out."""
 
 from splitbrain.actors.real.events import ShellStarted
-from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan import Plan, Step
 from splitbrain.experiments.measure.checkers.internal.commands import undone_commands
 from splitbrain.experiments.measure.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.measure.checkers.violation import Violation
@@ -25,8 +25,19 @@ def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict 
             return _unknown(violations, "")
         time = "give it time, or, " if any(command.ignored for command in undone) else ""
         return _unknown(violations, f"{time}to allow that, write allow_empty: true")
-    steps = _missing_steps(plan, recording) if plan and plan.chaos else []
-    return _unknown(list(map(_violation, steps)), steps[0].remedy) if steps else None
+    if plan is None or not plan.chaos:
+        return None
+    if steps := _missing_steps(plan, recording):
+        return _unknown(list(map(_violation, steps)), steps[0].remedy)
+    if not recording.faults and plan.order is None and any(map(_is_of_mix, plan.chaos)):
+        return _unknown([Violation(property=TESTED, text="no fault of the mix was injected")], "raise duration")
+    return None
+
+
+def _is_of_mix(step: Step) -> bool:
+    """The key of a file's own step begins with its index or with `steps`, and that of a mix's with the mix's name."""
+    first = step.key.partition(".")[0]
+    return bool(first) and not first.isdecimal() and first != "steps"
 
 
 def _unknown(violations: list[Violation], remedy: str) -> Verdict:

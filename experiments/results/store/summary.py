@@ -69,7 +69,7 @@ class FaultEffect(msgspec.Struct, frozen=True, kw_only=True):
     asked: bool
     messages: int  # messages that it dropped, delayed, duplicated or corrupted
     operations: int  # operations that timed out or ended with an error while it was active
-    cut_short: bool = False  # as in `Recovery`
+    cut_short: bool = False  # only before revision 10: the next fault ended the measurement
     label: str = ""  # its name in the labels `before`, `during` and `after`, if its phases are measured
 
 

@@ -88,7 +88,9 @@ def test_an_outage_that_runs_into_the_next_fault_lasts_until_users_recover():
 def test_an_outage_that_runs_through_all_faults_gives_bounds():
     history = failing((5_000, END_MS))
     assert shown(history, 5_000, 7_000) == ["> 15000", "> 13000"]
-    assert is_lower_bound("recovery_max_ms", measure(run_of(history, 5_000, 7_000)))
+    metrics = measure(run_of(history, 5_000, 7_000))
+    assert is_lower_bound("recovery_max_ms", metrics)
+    assert (metrics["unrecovered"], metrics["recoveries_cut_short"]) == (2, 1)
 
 
 def test_users_who_recover_between_frequent_faults_have_short_recoveries():

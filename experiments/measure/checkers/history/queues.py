@@ -24,7 +24,7 @@ DRAINS = ("drain",)
 KINDS = ("lost", "duplicated", "phantom", "premature", "out-of-order", "left")
 INITIAL = -1  # used as the history index of an initial element
 NO_DEQUEUE = "no dequeue has a known outcome"
-NO_DRAIN = "the run has no final drain; use the workload queue, and add `final: {}` to the file"
+NO_DRAIN = "the run has no final drain; use the workload queue"
 
 
 def queue(history: Sequence[Operation], *, ordered: bool = True, initial: Any = None) -> Verdict:

@@ -15,13 +15,12 @@ from splitbrain.experiments.measure.checkers.history.set_stability import (
     stable_latencies_ms,
 )
 from splitbrain.experiments.measure.checkers.history.sets import OneSet, items_of, sets_in
-from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.checkers.verdict import NO_FINAL_PHASE, Verdict
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import final_reads
 from splitbrain.experiments.measure.recording.programs import server_names
 
 METHOD = "the final read of every server"
-NO_FINAL_PHASE = "the run has no final reads; add `final: {}` to the file"
 MOST_ELEMENTS = 1_000  # in each list of the evidence
 
 Case = dict[str, Any]

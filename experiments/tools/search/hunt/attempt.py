@@ -50,8 +50,9 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
     wall_s: float = 0.0
     lost: str = ""  # the error, if its worker failed
     is_cut_off: bool = False  # it took too many steps to be judged
-    unknown: dict[str, str] = {}  # checker -> why it could not judge the run
+    unknown: dict[str, str] = {}  # checker or expectation on metrics -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
+    decided_limits: tuple[str, ...] = ()  # the expectations on metrics that it has met or missed
     run: str = ""  # the folder of a failing run of real servers
     order: dict[str, Any] | None = None  # the document of a failing order; None if the seed's own run failed
     orders: SeedOrders | None = None  # what its orders reached, until `Progress` has taken that

@@ -77,7 +77,7 @@ class HuntResult(msgspec.Struct, frozen=True, kw_only=True):
     lost: list[Attempt]  # seeds whose worker failed
     cut_off: list[int]  # seeds of runs that took too many steps and were not checked
     interrupted: bool = False
-    never_judged: dict[str, str] = {}  # checker -> why; its verdict was unknown in every run
+    never_judged: dict[str, str] = {}  # checker or expectation -> why; it was unknown in every run
     judged: bool = True  # False: a run was stuck, or most were cut off or unknown, so finding nothing is no pass
     notes: tuple[str, ...] = ()  # remarks on the faults that were drawn
     orders: OrderReport = msgspec.field(default_factory=OrderReport)  # what the search of orders has tried

@@ -32,8 +32,8 @@ class Progress(msgspec.Struct, kw_only=True):
     cut_off: list[int] = []  # seeds of runs that took too many steps to be judged
     seen: list[str] = []  # lines of `sometimes`
     faults: int = 0
-    decided: list[str] = []  # the checkers that have judged some run
-    never_judged: dict[str, str] = {}  # the other checkers -> why the first run could not be judged
+    decided: list[str] = []  # the checkers and expectations on metrics that have judged some run
+    never_judged: dict[str, str] = {}  # the others -> why the first run could not be judged
     orders: OrderTally = msgspec.field(default_factory=OrderTally)
     gaps: Gaps = {}  # of all timed runs together
     restarting: list[int] = []  # seeds of runs that passed, but ended while a real server was restarting
@@ -64,7 +64,7 @@ class Progress(msgspec.Struct, kw_only=True):
             insort(self.restarting, attempt.seed)
         self.profile.take(attempt.samples)
         attempt = replace(attempt, orders=None, gaps={}, samples={}, reached=None)
-        self.decided += [name for name in attempt.decided if name not in self.decided]
+        self.decided += [name for name in (*attempt.decided, *attempt.decided_limits) if name not in self.decided]
         unknown = attempt.unknown | self.never_judged
         self.never_judged = {name: why for name, why in unknown.items() if name not in self.decided}
         self.faults += attempt.faults

@@ -143,6 +143,7 @@ def _attempt(drawn: DrawnRun, document: dict[str, Any], trial: Trial) -> Attempt
         is_cut_off=trial.is_cut_off,
         unknown=trial.unknown,
         decided=trial.decided,
+        decided_limits=trial.decided_limits,
         gaps=trial.gaps,
         programs=short_hashes(trial.programs),
         cause=LIVELOCK if trial.is_livelock and CRASHED in relevant else cause_in(trial.violations.get(SERVERS_UP, ())),

@@ -286,3 +286,18 @@ workload:
 check: [writes-kept]
 """
     assert verdict_on(text, QUICK_MEMORY, "{at: 3s, crash: {nodes: n1}, for: 200ms}").valid is False
+
+
+@pytest.mark.parametrize(
+    ("text", "settings", "chaos"),
+    [
+        (SAGA, "timeout: 100ms, tries: 1, mutant: unanswered-kept", "{at: 500ms, half_open: east1, for: 900ms}"),
+        (CARTS.replace("add-wins-set", "last-writer").replace("30/s", "60/s, keys: 3"), "", ""),
+    ],
+    ids=["saga", "carts"],
+)
+def test_the_final_phase_that_a_file_gets_finds_a_loss_too(text, settings, chaos, tmp_path):
+    text = text.replace("REGIONS", REGIONS).replace("SETTINGS", settings)
+    (run,) = splitbrain.run(yaml.safe_load(f"name: lossy\nduration: 10s\nchaos: [{chaos}]{text}"), store=tmp_path).runs
+    assert run.stored.plan.final is not None
+    assert [verdict.valid for verdict in run.verdicts.values()] == [False]

@@ -46,6 +46,7 @@ def test_a_recovery_lasts_through_later_faults_until_clients_stop_sending():
     faults = [CRASH, fault("crash", 5_000, 5_500), fault("pause", 8_000, 8_500)]
     metrics = metrics_of(every_100_ms((3_000, 11_000)), faults=faults)
     assert metrics["unrecovered"] == 3
+    assert metrics["recoveries_cut_short"] == 2
     assert metrics["recovery_max_ms[fault=crash]"] == 11_000 - 3_000
     assert metrics["recovery_max_ms[fault=pause]"] == 11_000 - 8_000
 

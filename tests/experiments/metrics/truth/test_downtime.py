@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.metrics import columns, measure, recoveries
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 
 RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
-COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "faults_injected")
+COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "recoveries_cut_short", "faults_injected")
 COVERS += ("downtime_ms", "downtime_is_bound")
 
 CLOSE_MS = 150  # several times the mean time between two operations of a region
