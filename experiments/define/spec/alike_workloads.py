@@ -38,8 +38,6 @@ Change: TypeAlias = tuple[Use, str, Any]
 def with_alike_workloads(designs: Iterable[Combination]) -> list[Combination]:
     """The designs, with `client_regions` and `keys` written out wherever their defaults would differ."""
     alike = list(designs)
-    if len(alike) < 2:
-        return alike
     by_name: dict[str, list[Use]] = {}
     by_kind: dict[tuple[str, str], list[Use]] = {}
     for index, design in enumerate(alike):

@@ -15,7 +15,6 @@ from splitbrain.experiments.define.revision import REVISION_KEY, too_new
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.define.selection import Selection, selects
 from splitbrain.experiments.define.spec import overrides
-from splitbrain.experiments.define.spec.alike_workloads import with_alike_workloads
 from splitbrain.experiments.define.spec.checks import check_file
 from splitbrain.experiments.define.spec.client_dirs import with_client_dirs
 from splitbrain.experiments.define.spec.command_line import designs_of, refusal
@@ -248,7 +247,11 @@ def grid_of(
 ) -> Iterator[Combination]:
     """Each variant at each point of the sweep and the matrix, under each scenario. Raises InvalidFile."""
     tree = with_overrides(written, {**sets, **dict(sweep[0])})
-    designs = with_alike_workloads(designs_of(written, sets, chosen, sweep))
+    designs = list(designs_of(written, sets, chosen, sweep))
+    if len(designs) > 1:
+        from splitbrain.experiments.define.spec.alike_workloads import with_alike_workloads  # lazy: for comparisons
+
+        designs = with_alike_workloads(designs)
     if not has_scenarios(tree):
         return iter(designs)
     from splitbrain.experiments.define.spec.scenarios.grid import under_scenarios  # lazy: only with scenarios

@@ -6,7 +6,6 @@ from splitbrain.experiments.measure.checkers.internal.commands import undone_com
 from splitbrain.experiments.measure.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.recording import Recording, of_kinds
-from splitbrain.experiments.results.judge.built_in_steps import has_built_in_steps
 from splitbrain.experiments.results.store.summary import CARRIED_OUT, TESTED, StepRecord
 
 
@@ -21,7 +20,7 @@ def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict 
     undone = [command for command in undone_commands(recording) if not command.may_be]
     violations = [*_failed_shell_commands(recording), *(command.violation(CARRIED_OUT) for command in undone)]
     if violations:  # these say more than the records of their steps
-        if plan and has_built_in_steps(plan):  # the user can't edit those
+        if plan and _has_built_in_steps(plan):  # the user can't edit those
             return _unknown(violations, "")
         time = "give it time, or, " if any(command.ignored for command in undone) else ""
         return _unknown(violations, f"{time}to allow that, write allow_empty: true")
@@ -32,6 +31,12 @@ def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict 
     if not recording.faults and plan.order is None and any(map(_is_of_mix, plan.chaos)):
         return _unknown([Violation(property=TESTED, text="no fault of the mix was injected")], "raise duration")
     return None
+
+
+def _has_built_in_steps(plan: Plan) -> bool:
+    from splitbrain.experiments.results.judge.built_in_steps import has_built_in_steps  # lazy: most schedules hold
+
+    return has_built_in_steps(plan)
 
 
 def _is_of_mix(step: Step) -> bool:
@@ -58,7 +63,7 @@ def _missing_steps(plan: Plan, recording: Recording) -> list[StepRecord]:
     counted = list(hits(before_final_wait(recording))) if needs_hits else []
     untested = [step for step in step_records(plan, recording, counted) if step.is_untested]
     # An order replaces the steps, and a built-in scenario is tried on every design, even on one that it can't hurt.
-    if untested and (plan.order is not None or has_built_in_steps(plan)):
+    if untested and (plan.order is not None or _has_built_in_steps(plan)):
         without_target = {skip.fault for skip in recording.skipped if skip.error}
         return [step for step in untested if step.fault in without_target]
     return untested
