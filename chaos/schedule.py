@@ -210,7 +210,11 @@ def _at_random(step: Step, between_ns: int, seed: int, duration_ns: int) -> Iter
     draws = stream(seed, "chaos", step.key, "random")
     at_ns, number = step.start_ns or 0, 0
     while number != step.count:
-        at_ns += max(MS, _whole_ms(exponential(draws) * between_ns))
+        gap_ns, left_ns = _whole_ms(exponential(draws) * between_ns), duration_ns - at_ns
+        if number == 0 and not step.allow_empty and between_ns <= left_ns:
+            # The step must happen. The remainder is distributed as a draw that is repeated until it fits.
+            gap_ns = _whole_ms(gap_ns % left_ns)
+        at_ns += max(MS, gap_ns)
         for_ns = step.for_ns if step.heal_ns is None else max(MS, _whole_ms(exponential(draws) * step.heal_ns))
         if at_ns >= duration_ns:
             return

@@ -233,3 +233,10 @@ def test_a_design_must_meet_a_limit_in_each_scenario_that_it_applies_to(tmp_path
         sides, _ = select_sides(tmp_path, [], RunFilter(where=condition))
         assert [(len(side.runs), side.runs.filtered_out) for side in sides] == counts
     assert len(matching(tmp_path, "under crash: availability < 99%")) == 1
+
+
+def test_a_lower_bound_meets_no_upper_limit(tmp_path):
+    make_run(tmp_path, 0, metrics={"writes_lost": 0})
+    make_run(tmp_path, 1, metrics={"writes_lost": 0, "writes_lost_is_bound": 1})
+    make_run(tmp_path, 2, metrics={"writes_lost": 3, "writes_lost_is_bound": 1})
+    assert (matching(tmp_path, "writes_lost = 0"), matching(tmp_path, "writes_lost > 0")) == ({0}, {2})

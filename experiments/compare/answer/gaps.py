@@ -14,6 +14,8 @@ from splitbrain.experiments.compare.sides.points import WHOLE
 from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
 from splitbrain.experiments.define.plan.scenarios import design_of
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.reading import LOSSES
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE
 from splitbrain.experiments.results.store import StoredRun
@@ -60,6 +62,7 @@ def gaps_by_side(
             *unequal_faults({point: {letter: pair} for point, pair in pair_by_point.items()}),
             *missing_checks(both, judged),
             *missing_metrics(both, parts, metrics),
+            *missing_final_reads(both, matched[letter], metrics),
             *missing_deliveries(*both, matched[letter], tables),
             *unmeasured_faults(*both, pair_by_point.values(), tables),
             *unjudged_anomalies(other.side, pair_by_point.values(), metrics),
@@ -167,6 +170,15 @@ def missing_metrics(sides: Sequence[Side], parts: Sequence[Comparison], metrics:
     for title, names in ((baseline.title, lacking_in_baseline), (side.title, lacking_in_side)):
         if names:
             yield f"{title} has no value of {listed(list(dict.fromkeys(names)), most=2)}; name another `--metric`"
+
+
+def missing_final_reads(sides: Sequence[Side], pair: Matched, metrics: Sequence[str]) -> Iterator[str]:
+    """A line with the remedy for each of two sides that can't show losses, if the other can or `metrics` ask."""
+    has_final = [all(run.plan.final is not None for run in runs) for runs in (pair.a, pair.b)]
+    if any(has_final) or any(MetricName.parse(name).metric in LOSSES for name in metrics):
+        for side, was_read in zip(sides, has_final, strict=True):
+            if not was_read:
+                yield f"{side.title} has no final reads, so losses are not compared; run it with `final: {{}}`"
 
 
 def missing_deliveries(baseline: Side, side: Side, pair: Matched, tables: Mapping[str, Table]) -> Iterator[str]:

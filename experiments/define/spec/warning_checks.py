@@ -96,7 +96,7 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
 
         yield from Warn.IDLE_SETTING.of(odd_preload(file))
     checks = checks_on_simulator(file) if FABRIC_TABLE[fabric].is_one_process else checks_of(file)
-    if len(checks_left_out(file)) == len(checks) and not file.expect:
+    if len(checks_left_out(file)) == len(checks) and not file.expect and not file.claim:
         implicit = kind_in(file).implicit_checks
         effect = "nothing checks the values that clients get" if implicit else "the run is ok whatever happens"
         yield Warn.UNCHECKED.at((), f"neither check nor expect: {effect}")

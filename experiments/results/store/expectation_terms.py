@@ -14,6 +14,7 @@ from splitbrain.experiments.define.spec.units import counts_against_shares
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Arithmetic, Expression, Number
 from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.reading import LOSSES, may_be_bound
 from splitbrain.experiments.results.store.condition_terms import tokens_of
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
@@ -39,8 +40,10 @@ def parse_term(text: str, own: Collection[str]) -> expect.Expectation:
 
 
 def is_also_sql(line: expect.Expectation, columns: Collection[str]) -> bool:
-    """Whether a line compares nothing but columns and plain numbers."""
+    """Whether a line compares nothing but columns and plain numbers. SQL would take a lower bound for the value."""
     if isinstance(line.claim, expect.VerdictIs) or line.variants or line.scenarios or line.share is not None:
+        return False
+    if any(reference.name in LOSSES or may_be_bound(reference.name) for reference in line.references):
         return False
     return line.text.isascii() and _is_plain(line.claim.left, columns) and _is_plain(line.claim.right, columns)
 

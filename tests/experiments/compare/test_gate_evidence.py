@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import PLAN, side, stored
 
+from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.views.terminal.comparison_junit import junit
@@ -68,6 +69,14 @@ def test_a_check_that_is_missing_or_unknown_fails_it(old, new):
 def test_a_named_metric_needs_a_value_on_both_sides():
     old = Runs("old", [stored(seed, {P50: 10, "latency_p99_ms": 20}) for seed in SEEDS])
     assert not is_ok(old, steady("new"), metrics=(P50, "latency_p99_ms"))
+
+
+def test_both_sides_need_final_reads_if_one_has_them_or_a_loss_is_named():
+    final = replace(PLAN, final=FinalSettings(wait_ns=10, timeout_ns=10))
+    assert is_ok(steady("old", plan=final), steady("new", plan=final))
+    assert not is_ok(steady("old", plan=final), steady("new"))
+    unread = [side(name, "writes_lost", [0] * len(SEEDS)) for name in ("old", "new")]
+    assert not is_ok(*unread, metrics=("writes_lost",))
 
 
 @pytest.mark.parametrize("valid", [True, False])

@@ -22,11 +22,13 @@ FILE = {
         "dynamo: linearizable is invalid",
         "dynamo: stale_reads_share > 0",
         "raft: availability > 50% in some run",
+        "dynamo.latency_p50_ms < 1s",
+        "dynamo.latency_p50_ms < raft.latency_p50_ms",
     ],
 }
 APPLIED = {
     "raft": ["availability > 10%", "linearizable is valid"],
-    "dynamo": ["availability > 10%", "stale_reads_share == 0"],
+    "dynamo": ["availability > 10%", "stale_reads_share == 0", "latency_p50_ms < 1s"],
 }
 
 

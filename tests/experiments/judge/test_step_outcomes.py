@@ -41,7 +41,7 @@ TESTED = {
     "a block that is allowed": [DOWN, {"when": "term > 99", "allow_empty": True, "sequence": [PAUSE, PAUSE]}],
     "a majority down": [DOWN, {"at": "2s", **PAUSE}],
     "a branch that is a wait": [DOWN, {"at": "2s", "one_of": [{"wait": "1ms"}] * 20 + [PAUSE]}],
-    "a random step with bad luck": [DOWN, {"random": {"between": "1s"}, "start": "3s", **PAUSE}],
+    "a random step that starts late": [{"random": {"between": "1s"}, "start": "3s", **PAUSE}],
     "a command": [{"at": "1s", "transfer": {"to": "n2"}}],
     "during a sync": [{"at": "1s", "crash": "n2", "during": "sync"}],
     "a surge on slow servers": [SURGE, {"at": "1s", "slow_cpu": {"nodes": "all", "time": "1ms"}}],

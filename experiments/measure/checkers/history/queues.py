@@ -259,6 +259,7 @@ QUEUE = Checker(
     models=("fifo-queue",),
     reads_files=True,
     bytes_an_operation=400,
+    judges_losses=True,
     finds=("lost-write", "duplicate-delivery", "phantom-element", "writes-reordered"),
     any_order=True,
 )

@@ -9,6 +9,7 @@ All draws come from named streams of the seed, so the same seed gives the same d
 """
 
 import copy
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -291,9 +292,12 @@ def expectations_of_one_run(lines: Iterable[str], variant: str | None) -> list[s
     """
     kept = []
     for line in map(expect.parse, lines):
-        if line.of_group or line.scenarios:
+        if line.share is not None or line.scenarios:
             continue
-        if not line.variants:
+        if line.of_group:
+            if all(reference.variant == variant for reference in line.references) and not expects_failure(line):
+                kept.append(re.sub(rf"(?<![\w.]){re.escape(f'{variant}.')}", "", line.text))
+        elif not line.variants:
             kept.append(line.text)
         elif variant in line.variants and not expects_failure(line):
             kept.append(line.unscoped)
