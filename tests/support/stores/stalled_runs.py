@@ -30,7 +30,8 @@ HARMLESS = {"at": "3s", "for": "2s", "clock_jump": {"nodes": "n2", "by": "1ms"}}
 
 def stalls(begin_ms, length_ms, *, count=1, every_ms=0, nodes="all"):
     starts_ms = (begin_ms + number * every_ms for number in range(count))
-    return [{"at": f"{at_ms}ms", "for": f"{length_ms}ms", "pause": {"nodes": nodes}} for at_ms in starts_ms]
+    stall = {"for": f"{length_ms}ms", "pause": {"nodes": nodes}, "allow_empty": True}  # the run may end first
+    return [{"at": f"{at_ms}ms", **stall} for at_ms in starts_ms]
 
 
 def stalled_run(folder, stalled=(), *, chaos=(), seed=1, is_reported=True, host_lag_ms=0, **keys):
