@@ -22,6 +22,7 @@ from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.load import spec_of
 from splitbrain.experiments.results.store.checksums import CHECKSUMS, Checksums, Identity, of_files
 from splitbrain.experiments.results.store.description import PLAN, SUMMARY
+from splitbrain.experiments.results.store.folder import JOURNALS
 from splitbrain.experiments.results.store.index import INDEX, LOCK
 from splitbrain.experiments.run.execute import execute
 
@@ -93,6 +94,7 @@ def fill(store: Path, runs: int) -> None:
         identity = Identity(run, plain["origin"]["group"], created_ns, plain["experiment"])
         (path / CHECKSUMS).write_bytes(Checksums(identity, of_files(path)).encoded())
         (path / LOCK).touch()
+        (path / JOURNALS).mkdir()  # with neither journals nor tables, the run would be damaged
 
 
 class Times(NamedTuple):

@@ -1,6 +1,7 @@
 """Turns a fault that a caller injects into a step of the plan, with the checks that a file's steps get."""
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -18,6 +19,7 @@ from splitbrain.cluster.control import Control
 from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.define.plan import PartPlan, Plan
 from splitbrain.experiments.define.plan import actors as plan_actors
+from splitbrain.experiments.define.plan.partition_clients import with_partition_clients
 from splitbrain.experiments.define.plan.schedule import plan_of
 from splitbrain.experiments.define.spec.condition_checks import conditions_in, never_true
 from splitbrain.experiments.define.spec.document import tree_of
@@ -87,7 +89,8 @@ def planned_step(written: Mapping[str, Any], plan: Plan, *, now_ns: int, folder:
         raise InvalidFile(tree.problem(mistake.path, mistake.message) for mistake in error.mistakes) from None
     if problems := [tree.problem(path, message) for path, message in _findings(step, plan)]:
         raise InvalidFile(problems)
-    return plan_of(step, key=str(len(plan.chaos)), servers=len(plan.cluster.regions))
+    planned = plan_of(step, key=str(len(plan.chaos)), servers=len(plan.cluster.regions))
+    return with_partition_clients(planned, partial(plan_actors.topology_of, plan))
 
 
 def _findings(step: Any, plan: Plan) -> Iterator[Finding]:

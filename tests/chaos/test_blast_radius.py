@@ -1,4 +1,4 @@
-"""The blast radius: no more than a minority is down at once, whatever faults meet, and nobody waits for ever."""
+"""The limit of a minority: no more than a minority is down at once, whatever faults meet, and nobody waits for ever."""
 
 from hypothesis import given
 from hypothesis import strategies as st
@@ -28,7 +28,9 @@ faults: st.SearchStrategy[Fault] = st.one_of(
     st.just(Upgrade(nodes=("all",), stop="crash", to=1)),
 )
 tenths = st.integers(1, 100).map(lambda tenths: tenths / 10)
-steps = st.builds(lambda fault, at, for_: step(fault, at=at, for_=for_), faults, tenths, tenths)
+steps = st.builds(
+    lambda fault, at, for_: step(fault, at=at, for_=for_, max_affected="minority"), faults, tenths, tenths
+)
 
 
 def most_away(stage: Stage) -> int:

@@ -227,4 +227,4 @@ def test_invariants_that_never_run_are_not_made_valid_by_others(tmp_path, kind, 
 @pytest.mark.parametrize(("record", "valid"), [("events", False), ("history", "unknown")])
 def test_liveness_is_not_valid_without_the_calls_between_services(tmp_path, record, valid):
     file = pings(tmp_path, {"back": "Hangs", "other": "Calls"}, "{liveness: {of: back, within: 2s}}")
-    assert verdict_of(file, "--set", f"record={record}", "--duration", "5s")[0] == valid
+    assert verdict_of(file, "--set", f"record={record}", "--duration", "5s", check="liveness of back")[0] == valid

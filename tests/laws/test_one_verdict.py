@@ -61,7 +61,7 @@ def test_all_views_have_one_verdict_which_swapping_mirrors(seed, tmp_path):
 
     runs = find_runs(tmp_path / "runs", group)
     (verdict,), (swapped,) = verdicts_of(compare_designs(runs)), verdicts_of(compare_sides(by_design(runs)[::-1]))
-    assert (gated.code == 1) == bool(verdict.losses)
+    assert (gated.code == 1) == (bool(verdict.losses) or verdict.lacks_evidence)
     assert (subjects(swapped.gains), subjects(swapped.losses)) == (subjects(verdict.losses), subjects(verdict.gains))
     for side in (verdict, swapped):
         assert side.outcome != "better" or all(finding.word != "worse" for finding in side.findings)

@@ -1,6 +1,7 @@
 """Converts the `chaos` section of a file into the steps that a plan holds and the controller runs."""
 
 from collections.abc import Iterable
+from functools import partial
 from typing import Any
 
 from splitbrain.actors.settings import planned_values
@@ -8,7 +9,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments.define.plan import Steady, Step
-from splitbrain.experiments.define.plan.partition_clients import with_partition_clients
+from splitbrain.experiments.define.plan.partition_clients import topology_of_file, with_partition_clients
 from splitbrain.experiments.define.spec.fields import values_of_keys
 from splitbrain.experiments.define.spec.fitted import has_endless_fault, schedule_of
 from splitbrain.experiments.define.spec.models import ExperimentFile
@@ -27,7 +28,7 @@ def planned(file: ExperimentFile, servers: int, fabric: str = SIMULATOR) -> dict
         heal_ns = step.random.heal if step.random else None
         steps.append(plan_of(step, key=key, servers=servers, max_affected=file.max_affected, heal_ns=heal_ns))
     return {
-        "chaos": tuple(with_partition_clients(step, file) for step in steps),
+        "chaos": tuple(with_partition_clients(step, partial(topology_of_file, file)) for step in steps),
         "steady_state": schedule.steady and Steady(schedule.steady.condition, schedule.steady.timeout),
         "stop_when": tuple(schedule.stop_when),
         "left_out": tuple(dict.fromkeys(schedule.left_out)),

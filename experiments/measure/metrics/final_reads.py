@@ -88,8 +88,12 @@ def _missing_of_key(changes: Sequence[Operation], reads: Sequence[Operation]) ->
     if not reads or len(by_value) < len(changes) or not (functions <= {*WRITES} or functions <= {*ADDS}):
         return None
     acknowledged = {value: change for value, change in by_value.items() if change.outcome == "ok"}
+    try:
+        results = {read.result for read in reads}
+    except TypeError:  # a user's class has answered with a mutable value, which no client has written
+        return None
     missing = set[object]()
-    for shown in {read.result for read in reads}:
+    for shown in results:
         if shown is None and None not in by_value:
             missing |= acknowledged.keys()
         elif functions <= {*ADDS} and isinstance(shown, tuple):

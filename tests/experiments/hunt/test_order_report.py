@@ -201,6 +201,12 @@ def test_the_order_of_any_workload_is_a_file(write, value):
     assert splitbrain("replay", found.file).code == 1
 
 
+def test_it_says_which_checks_orders_lack(write):
+    code = PROTOCOL + "\n    def check(self):\n        assert self.pings >= 0\n"
+    notes = report_of(write(code, check=["staleness"], safe_with_any_timing=False)).notes
+    assert "orders delay messages, so they are not checked by staleness" in notes
+
+
 def test_orders_do_not_lack_a_check_of_losses(write):
     code = PROTOCOL + "\n    def check(self):\n        assert self.pings >= 0\n"
     notes = report_of(write(code, workload=SETS, check=["set"], safe_with_any_timing=False)).notes

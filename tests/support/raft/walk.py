@@ -31,14 +31,23 @@ MEMBERS = (
     Reconfigure((1, 2, 3), learners=(0,), leave=False),
 )
 BUSY = msgspec.structs.replace(
-    PLAIN, voters=3, batch=2, in_flight=3, snapshot_every=4, trailing=1, chunk=2, promote_lag=3, session_entries=20
+    PLAIN,
+    voters=3,
+    batch=2,
+    in_flight=3,
+    snapshot_every=4,
+    trailing=1,
+    chunk=2,
+    promote_lag=3,
+    session_entries=20,
+    removal_notices=False,  # so that removed servers keep campaigning, which tries more
 )
 FLAVOURS = (
     BUSY,
     msgspec.structs.replace(BUSY, pre_vote=True, check_quorum=True),
     msgspec.structs.replace(BUSY, parallel_write=True),
     msgspec.structs.replace(BUSY, reads="read-index", forward=True),
-    msgspec.structs.replace(BUSY, witnesses=1, check_quorum=True, parallel_write=True),
+    msgspec.structs.replace(BUSY, witnesses=1, check_quorum=True, parallel_write=True, removal_notices=True),
 )
 
 
