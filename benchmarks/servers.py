@@ -66,7 +66,7 @@ def _best_of_each(samples: list[dict[str, float]]) -> dict[str, float]:
 def _tracking_cost(folder: Path, system: str, run_s: int, *, rounds: int) -> dict[str, float]:
     """The writes a second of one server, without and with a `power_loss` in its schedule that never happens."""
     rate = partial(_writes_per_s, folder, run_s, nodes=1, system=system)
-    power_loss = {"when": "node crashes", "power_loss": {"nodes": "n1"}, "max_affected": "all"}
+    power_loss = {"when": "node crashes", "power_loss": {"nodes": "n1"}, "allow_empty": True}
     sides = {"plain": partial(rate, chaos=[]), "tracked": partial(rate, chaos=[power_loss])}
     plain, tracked = alternate(sides, rounds=rounds, best=max).values()
     return {

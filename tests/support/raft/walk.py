@@ -47,7 +47,7 @@ FLAVOURS = (
     msgspec.structs.replace(BUSY, pre_vote=True, check_quorum=True),
     msgspec.structs.replace(BUSY, parallel_write=True),
     msgspec.structs.replace(BUSY, reads="read-index", forward=True),
-    msgspec.structs.replace(BUSY, witnesses=1, check_quorum=True, parallel_write=True, removal_notices=True),
+    msgspec.structs.replace(BUSY, witnesses=1, check_quorum=True, parallel_write=True),
 )
 
 
