@@ -68,7 +68,7 @@ def test_a_fault_beyond_the_model_is_drawn_only_on_request():
 
 @pytest.mark.long
 def test_draws_shrink_to_the_simplest():
-    crash = {"at": "0s", "crash": {"nodes": "n1"}, "for": "20ms"}
+    crash = {"at": "0s", "crash": {"nodes": "n1"}, "for": "20ms", "allow_empty": True, "max_affected": "minority"}
     assert find(strategies.schedules(RAFT), bool, settings=SEARCH) == [crash]
     assert find(strategies.scenarios(RAFT, max_faults=1), bool, settings=SEARCH) == RAFT | {"chaos": [], "seed": 0}
     assert find(strategies.clusters(min_nodes=3), bool, settings=SEARCH) == {"nodes": 3}

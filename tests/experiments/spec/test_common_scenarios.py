@@ -108,7 +108,7 @@ def test_faults_reach_every_kind_of_server_and_link(counts: list[int], settings:
         topology.name(server): (topology.regions[server], server == leader, server < settings.get("voters", 9))
         for server in topology.servers
     }
-    sides = [[side.split(",") for side in run.faults[0].detail.split(" | ")] for run in runs]
+    sides = [[kinds.keys() & side.split(",") for side in run.faults[0].detail.split(" | ")] for run in runs]
     hit = [frozenset(tuple(sorted(kinds[name] for name in ends)) for ends in product(*each)) for each in sides]
     assert set().union(*hit) == {ends for size in (1, 2) for ends in combinations(sorted(kinds.values()), size)}
     assert runs[0].faults[0].nodes == (leader,)
