@@ -39,7 +39,7 @@ def test_the_verdicts_on_two_enqueued_elements(dequeued, drain, verdicts):
 def test_total_queue_needs_a_drain():
     verdict = CHECKERS["total-queue"](replace(of_queue([1], DRAINED), final=None))
     assert verdict.valid == "unknown"
-    assert "add `final: {}`" in verdict.reason
+    assert "no final drain" in verdict.reason
 
 
 @pytest.mark.parametrize(("timeout", "unknown"), [("1s", []), ("3ms", CHECKS)])
