@@ -188,10 +188,11 @@ def try_plan(
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=with_digest, on_log=search.add)
     verdicts = {} if ran.is_cut_off else _verdicts(plan, ran.recording)
     lines = {} if ran.is_cut_off else judged_lines(plan.expect, ran.recording, verdicts)
-    broken, error = _violations(plan, verdicts, lines), None
+    broken = _violations(plan, verdicts, lines)
     limits = {text: holds for text, (holds, _) in lines.items() if expect.parse(text).checker is None}
     unknown = {name: verdict.reason for name, verdict in verdicts.items() if verdict.valid == "unknown"}
     unknown |= {text: UNKNOWN_LIMIT for text, holds in limits.items() if holds == "unknown"}
+    error = None
     if ran.failure is not None:
         broken[CRASHED] = ran.failed
         error = "".join(traceback.format_exception(ran.failure))

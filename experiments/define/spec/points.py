@@ -123,13 +123,18 @@ def _with_settings(variant: Combination, base: Tree, sets: Mapping[str, str], pa
         elif not has_place(tree, base, long_path(path)):
             not_given[path] = f"a variant has replaced what holds this setting; {TO_CHANGE_ONE}{path}"
         else:
-            if any(overrides.value_at(tree, own) != overrides.value_at(changed, own) for own in variant.params):
+            if _differ_at(variant.params, tree, changed):
                 displacing.append(path)
             tree = changed
     tree = _with_own_sets(tree, variant.variant, sets)
     params = {path: value for path, value in variant.params.items() if _is_kept(path, variant.tree, tree)}
     given = {path: text for path, text in sets.items() if path not in not_given}
     return variant._replace(tree=tree, params=params, given=given, not_given=not_given, displacing=tuple(displacing))
+
+
+def _differ_at(paths: Collection[str], before: Tree, after: Tree) -> bool:
+    """Whether two trees have different values at any of these dotted paths."""
+    return any(overrides.value_at(before, path) != overrides.value_at(after, path) for path in paths)
 
 
 def _with_own_sets(tree: Tree, variant: str | None, sets: Mapping[str, str]) -> Tree:

@@ -42,7 +42,7 @@ def built_in_keys(workload: Workload) -> int:
         return 0
     if not declaring_class(kind, "keys").__module__.startswith("splitbrain."):
         return 0
-    keys: int = workload.keys  # type: ignore[attr-defined]
+    keys: int = workload.keys  # type: ignore[attr-defined]  # only subclasses have it, as checked above
     return keys
 
 
