@@ -8,6 +8,8 @@ from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.results.store.summary import CARRIED_OUT, TESTED, StepRecord
 
+INJECTED = "faults are injected"  # the property of a violation that no record of a step explains
+
 
 def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict | None:
     """The verdict on a schedule that was not carried out as written, so that the run did not test what it should.
@@ -29,7 +31,7 @@ def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict 
     if steps := _missing_steps(plan, recording):
         return _unknown(list(map(_violation, steps)), steps[0].remedy)
     if not recording.faults and plan.order is None and any(map(_is_of_mix, plan.chaos)):
-        return _unknown([Violation(property=TESTED, text="no fault of the mix was injected")], "raise duration")
+        return _unknown([Violation(property=INJECTED, text="no fault of the mix was injected")], "raise duration")
     return None
 
 
@@ -80,7 +82,7 @@ def _failed_shell_commands(recording: Recording) -> list[Violation]:
     from splitbrain.experiments.measure.recording.shell_runs import shell_runs  # lazy: few runs have any
 
     return [
-        Violation(property="faults are injected", text=command.text, nodes=(command.name,), time_ns=command.time_ns)
+        Violation(property=INJECTED, text=command.text, nodes=(command.name,), time_ns=command.time_ns)
         for command in shell_runs(recording)
         if command.is_error
     ]
