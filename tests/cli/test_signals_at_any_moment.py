@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import uuid
 from collections.abc import Callable, Iterator
+from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
@@ -17,9 +18,13 @@ from support.requirements import require
 from support.stores.listing import runs
 from support.waiting import until
 
+from splitbrain.actors.history import Invoke, Return
 from splitbrain.cluster.available_cores import cores
+from splitbrain.cluster.journal_reader import read_journal
 from splitbrain.cluster.ray_fabric.startup.reaper import processes_of
-from splitbrain.experiments.results.store import load_recording
+from splitbrain.experiments.define.plan.actors import event_types
+from splitbrain.experiments.results.store import tables
+from splitbrain.experiments.results.store.folder import JOURNALS, read_run
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(300)]
 
@@ -73,9 +78,21 @@ def are_warm(count: int) -> Callable[[Scene], bool]:
 
 
 def is_warm(run: Path) -> bool:
-    """Whether a run has recorded an answer to a request that came after its warm-up."""
-    recording = load_recording(run)
-    return any(call.invoke_ns > recording.warm_up_ns and call.outcome == "ok" for call in recording.history)
+    """Whether a run has recorded an answer to a request that came after its warm-up.
+
+    A journal is read no further than that answer, since a simulation can write it faster than a test reads it.
+    """
+    plan = read_run(run).plan
+    if tables.written(run):
+        return any(call.invoke_ns > plan.warm_up_ns and call.outcome == "ok" for call in tables.read_history(run))
+    journals = [read_journal(path, event_types(plan)) for path in run.glob(f"{JOURNALS}/*.msgpack")]
+    waiting = set()
+    for time_ns, node, event in chain(*journals):
+        if isinstance(event, Invoke) and time_ns > plan.warm_up_ns:
+            waiting.add((node, event.process))
+        elif isinstance(event, Return) and event.outcome == "ok" and (node, event.process) in waiting:
+            return True
+    return False
 
 
 def is_judged(scene: Scene) -> bool:
