@@ -16,7 +16,6 @@ TITLES = {
     "leaderless_ms": "time without a leader",
     "stale_reads_share": "stale reads",
     "stale_age_max_ms": "age of stale reads",
-    "failed": "definite failures",  # a screen's `failed` has the timeouts too
     "writes_lost": "lost or lagging writes",  # a screen's `lost` leaves out those that some server has
     "writes_missing": "missing writes",
     "client_wait_max_ms": "wait for a client",

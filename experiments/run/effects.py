@@ -20,9 +20,9 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.measure.metrics import Recovery, recoveries
-from splitbrain.experiments.measure.metrics.downtime import table_of
 from splitbrain.experiments.measure.metrics.phases import labelled_faults
 from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.error_replies import FailedCall, errors_replied, uncaught
 from splitbrain.experiments.measure.recording.fault_hits import Hit, hits

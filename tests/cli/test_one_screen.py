@@ -16,7 +16,8 @@ from splitbrain.experiments.cli.run import answer
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
+from splitbrain.experiments.measure.users.columns import RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_runs

@@ -15,10 +15,10 @@ from support.outside.real_prometheus import prometheus
 from support.stores.live_samples import live_series
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.meters.families import DUE_FAMILY, ENDED_FAMILY
-from splitbrain.experiments.results.store.harms import DELIVERY
 
 SECONDS = 16  # of a drawn file
 TITLES = {"failed": "Failed requests", "refused": "Refused requests", "stale": "Stale reads", "slow": "Slow requests"}

@@ -14,7 +14,7 @@ from support.command import splitbrain
 from support.stores.listing import runs
 
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.measure.metrics.downtime import table_with
+from splitbrain.experiments.measure.metrics.user_table import table_with
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.windows import FaultSpan, windows_of

@@ -16,10 +16,10 @@ from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.reading import LOSSES
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE
 from splitbrain.experiments.results.store import StoredRun
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import has_large_lag
 from splitbrain.experiments.results.store.summary import SCHEDULE
 from splitbrain.experiments.text.lists import listed

@@ -11,10 +11,10 @@ from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.compare.users.stored_tables import classified_table
 from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.overview.readings import ANSWERED
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.derived import remembered
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import with_lag_bound
 from splitbrain.experiments.text.amounts import share_text
 

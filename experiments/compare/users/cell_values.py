@@ -16,10 +16,10 @@ from splitbrain.experiments.compare.users.answered_latency import answered_ms
 from splitbrain.experiments.compare.users.measures import Measure
 from splitbrain.experiments.compare.users.periods import Period
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import Group, Requests, merged
 from splitbrain.experiments.measure.users.table import Table, WindowCell
 from splitbrain.experiments.results.store import StoredRun
-from splitbrain.experiments.results.store.harms import DELIVERY
 
 # The limits of an outage that lasts until the run ends.
 LONG_NS = 2_000_000_000  # a shorter outage at the end may only be a slightly later recovery

@@ -35,11 +35,11 @@ from splitbrain.experiments.compare.users.measures import (
 from splitbrain.experiments.compare.users.user_changes import CellChange
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.users.constants import EXPLAINS
 from splitbrain.experiments.measure.users.requests import Requests
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.lag import (
-    EXPLAINS,
     HOST_LAG,
     best_value,
     has_lag,

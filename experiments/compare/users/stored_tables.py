@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable
 
 import numpy as np
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan
@@ -23,7 +24,7 @@ from splitbrain.experiments.results.harms.evidence.file import read_evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.impact.machine_lag import without_lag
 from splitbrain.experiments.results.store import StoredRun, StoreError
-from splitbrain.experiments.results.store.harms import DELIVERY, LOAD_CHANGE
+from splitbrain.experiments.results.store.harms import LOAD_CHANGE
 from splitbrain.experiments.results.store.lag import Lag, has_lag, lag_of
 from splitbrain.experiments.results.store.other_releases import release_of, this_release
 from splitbrain.experiments.results.store.users import load_table

@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.expect.arithmetic import (
     MalformedExpectation,
 )
 from splitbrain.experiments.measure.metrics import METRICS, SERVICE, metric_definition
-from splitbrain.experiments.measure.metrics.downtime import DOWNTIMES
+from splitbrain.experiments.measure.metrics.operations import BY
 from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS, STEADY
 from splitbrain.experiments.text.near_words import did_you_mean
 
@@ -318,10 +318,9 @@ def _labels(metric: str, text: str) -> str:
         if label in values:
             raise MalformedExpectation(f"{text}: the label {label} is given twice")
         values[label] = value
-    of_users = {"region", "op", "workload"} if metric_definition(metric) in DOWNTIMES else {"region", "op"}
-    if not values.keys().isdisjoint(PHASE_LABELS) and len(values.keys() - of_users) > 1:
+    if not values.keys().isdisjoint(PHASE_LABELS) and len(values.keys() - BY) > 1:
         raise MalformedExpectation(
-            f"{text}: one phase goes with a region, a function or both, as in [region=eu-west-1,op=read,during=crash]"
+            f"{text}: one phase goes with region, op and workload, as in [region=eu-west-1,op=read,during=crash]"
         )
     if values.get(STEADY[0], STEADY[1]) != STEADY[1]:
         raise MalformedExpectation(f"{text}: write phase=steady, or name a fault, as in during=crash")

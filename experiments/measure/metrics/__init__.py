@@ -5,17 +5,20 @@ Read `sample.py` first: it defines `Metric` and its input, `Sample`. `operations
 Metrics with labels are also given for each client region and function, and each pair of them, or for each kind of
 fault or type of message: `latency_p99_ms[region=eu-west-1,op=write]`, `recovery_max_ms[fault=crash]`,
 `bytes_sent[type=AppendEntries]`. With several services, each metric is also given for the requests to each of them, by
-clients and by other services: `latency_p99_ms[service=db]`. With several workloads, metrics of operations are given
-for each of them, and those of a service for each of its callers: `availability[workload=shoppers]`,
+clients and by other services: `latency_p99_ms[service=db]`. With several workloads, metrics of operations are also
+given for each of them, and those of a service for each of its callers: `availability[region=eu,workload=shoppers]`,
 `latency_p99_ms[workload=web,service=db]`. Where a system has many groups, the metrics of leaders and logs are given for
 each: `elections[group=7]`. A metric without data is None. So is one whose assumptions don't hold in the run;
 `measure_with_reasons` says why. `phases.py` has the labels `phase`, `before`, `during` and `after`.
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+from functools import cache
 from itertools import product
-from math import isfinite
+from math import inf, isfinite
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -26,7 +29,6 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.caches import CACHES
 from splitbrain.experiments.measure.metrics.clocks import CLOCKS
 from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
-from splitbrain.experiments.measure.metrics.downtime import DOWNTIME, DOWNTIMES, IS_BOUND, labelled_downtimes
 from splitbrain.experiments.measure.metrics.event_stores import EVENT_STORES
 from splitbrain.experiments.measure.metrics.faults import FAULTS
 from splitbrain.experiments.measure.metrics.final_reads import FINAL_READS, unless_unproven
@@ -34,7 +36,7 @@ from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.measure.metrics.leaders import LEADERS
 from splitbrain.experiments.measure.metrics.logs import LOGS
 from splitbrain.experiments.measure.metrics.messages import MESSAGES, lags
-from splitbrain.experiments.measure.metrics.operations import OPERATIONS
+from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS, percentiles_of_all
 from splitbrain.experiments.measure.metrics.outages import Span
 from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
 from splitbrain.experiments.measure.metrics.phases import phases_in
@@ -44,18 +46,34 @@ from splitbrain.experiments.measure.metrics.regions import REGIONS
 from splitbrain.experiments.measure.metrics.replicas import REPLICAS
 from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Outcome, Sample
 from splitbrain.experiments.measure.metrics.services import SERVICES
-from splitbrain.experiments.measure.metrics.shared_counts import Part, SharedCounts, after_warm_up
+from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts, after_warm_up
 from splitbrain.experiments.measure.metrics.staleness import STALENESS, curves
 from splitbrain.experiments.measure.metrics.standbys import STANDBYS
 from splitbrain.experiments.measure.metrics.storage import STORAGE
 from splitbrain.experiments.measure.metrics.traffic import TRAFFIC
 from splitbrain.experiments.measure.metrics.transactions import TRANSACTIONS
+from splitbrain.experiments.measure.metrics.users import (
+    AVAILABILITY,
+    DOWNTIME,
+    IS_BOUND,
+    LONGEST_OUTAGE,
+    NO_ANSWERS,
+    OF_USERS,
+    OUTAGE_IS_BOUND,
+    REFUSED_SHARE,
+    STALE,
+    by_users,
+    totals_of,
+)
 from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.in_groups import by_group
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.service_counts import together
 from splitbrain.experiments.measure.recording.services import by_service, by_workload
+
+if TYPE_CHECKING:  # it imports numpy
+    from splitbrain.experiments.measure.users.totals import Totals
 
 __all__ = [
     "CONSISTENCY_METRICS",
@@ -77,13 +95,14 @@ __all__ = [
 METRICS: dict[str, Metric] = {
     row.name: row
     for row in (
-        *(*OPERATIONS, *DOWNTIMES, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES, *REPLICAS, *STALENESS, *CACHES),
+        *(*OPERATIONS, AVAILABILITY, *OF_USERS, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES, *REPLICAS),
+        *(*STALENESS, *CACHES),
         *(*TRANSACTIONS, *DISTRIBUTED, *MESSAGES, *REGIONS, *HOT_KEYS, *CLOCKS),
         *(*STANDBYS, *STORAGE, *EVENT_STORES, *FINAL_READS, *PROGRAMS),
     )
 }
 
-RESERVED = METRICS.keys() - {metric.name for metric in DOWNTIMES}
+RESERVED = METRICS.keys() - {metric.name for metric in (DOWNTIME, IS_BOUND, NO_ANSWERS, OUTAGE_IS_BOUND, REFUSED_SHARE)}
 """The names that no own metric may have. An own metric may take any of the others."""
 
 SERVICE = "service"
@@ -137,10 +156,11 @@ def measure_with_reasons(
 ) -> tuple[dict[str, float | None], dict[str, str]]:
     """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
     if recording.final is None:
-        outcomes = _outcomes(recording, views)
+        outcomes = _outcomes(recording, totals_of(recording), views)
     else:
         of_final_state = _of_final_state(settled(recording))
-        outcomes = _outcomes(before_final_wait(recording), None, skipped=of_final_state) | of_final_state
+        outcomes = _outcomes(before_final_wait(recording), totals_of(recording), None, skipped=of_final_state)
+        outcomes |= of_final_state
     own = {name: outcome for name, outcome in own_outcomes(recording).items() if name not in RESERVED}
     if DOWNTIME.name in own:
         outcomes[IS_BOUND.name] = None
@@ -162,47 +182,66 @@ def _of_final_state(recording: Recording) -> dict[str, Outcome]:
 
 
 def _outcomes(
-    recording: Recording, views: Mapping[str, Recording] | None, *, skipped: Collection[str] = ()
+    recording: Recording, totals: Totals, views: Mapping[str, Recording] | None, *, skipped: Collection[str] = ()
 ) -> dict[str, Outcome]:
     """All built-in metrics with their labels. Those of the whole run that are `skipped` are None."""
-    counted = after_warm_up(recording)
-    unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
     phases = phases_in(recording)
-    shared = SharedCounts(recording, list(phases.values()))
     views = by_service(recording) if views is None else views
     if views:
         counts = together(view.counts for view in views.values() if view.counts)
         recording = msgspec.structs.replace(recording, counts=counts)
-    whole = Sample(recording, counted, unsent, shared=shared)
+    whole = _whole(recording, totals, phases.values())
+    counted, shared = whole.operations, whole.shared
     outcomes = {name: None if name in skipped else metric.outcome(whole) for name, metric in METRICS.items()}
-    for label, sample in _labels(recording, counted, shared):
-        outcomes |= _labelled(sample, label)
+    outcomes |= _by_labels(whole, phases) | by_users(recording, totals, _with_values(outcomes))
     for kind, messages in sorted(_by_type(recording.messages).items()):
         outcomes |= _labelled(Sample(recording, counted, messages=messages, shared=shared), f"type={kind}")
     for fault in sorted({fault.fault for fault in recording.faults}):
         of_kind = Sample(recording, counted, fault=fault, recovered=whole.recoveries, shared=shared)
         outcomes |= _labelled(of_kind, f"fault={fault}")
-    outcomes |= _of_phases(recording, phases, shared)
-    outcomes |= labelled_downtimes(recording) | curves(recording) | lags(recording)
+    outcomes |= curves(recording) | lags(recording)
     workloads = by_workload(recording)
     if len(workloads) > 1:
-        outcomes |= _of_workloads(workloads)
+        for workload, view in workloads.items():
+            outcomes |= _by_labels(_whole(view, totals, phases.values(), workload=workload), phases)
     outcomes |= _of_groups(recording)
     for name, view in views.items():
         outcomes |= _of_service(view, f"{SERVICE}={name}")
     return outcomes | _of_all_logs(outcomes, views, recording.traffic.sent)
 
 
-def _of_phases(recording: Recording, phases: Mapping[str, Span], shared: SharedCounts) -> dict[str, Outcome]:
-    """The metrics of each phase: for all clients, by region, by function and by both."""
+def _whole(run: Recording, totals: Totals, phases: Iterable[Span] = (), *, workload: str | None = None) -> Sample:
+    """The sample of all measured operations in a recording, or in the view of one workload or service."""
+    unsent = [operation for operation in run.abandoned if operation.intended_ns >= run.warm_up_ns]
+    shared = SharedCounts(run, list(phases))
+    return Sample(run, after_warm_up(run), unsent, workload=workload, shared=shared, totals=totals)
+
+
+def _with_values(outcomes: Mapping[str, Outcome], label: str = "") -> list[Metric]:
+    """The metrics of users that are measured with labels. Many runs can't show whether their reads were stale."""
+    has_stale_share = isinstance(outcomes[STALE.name + label], float)
+    return [metric for metric in OF_USERS if metric is not STALE or has_stale_share]
+
+
+def _by_labels(whole: Sample, phases: Mapping[str, Span]) -> dict[str, Outcome]:
+    """The metrics of operations by client region, by function and by both: for the measured time, and each phase."""
     outcomes: dict[str, Outcome] = {}
-    parts = {part: shared.unsent(*part) for part in _parts(recording, shared)}
-    for phase, span in phases.items():
-        for (region, function), every_unsent in parts.items():
-            unsent = [operation for operation in every_unsent if span.begin_ns <= operation.intended_ns < span.end_ns]
-            sample = Sample(recording, (), unsent, region=region, function=function, shared=shared, phase=span)
-            outcomes |= _labelled(sample, ",".join(filter(None, (_label(region, function), phase))))
+    parts = list(product((*_client_regions(whole.recording), None), (None, *whole.of_all.functions())))
+    for phase, span in (("", None), *phases.items()):
+        for region, function in parts:
+            labels = {"region": region, "op": function, "workload": whole.workload}
+            label = ",".join([*(f"{name}={value}" for name, value in labels.items() if value is not None), phase])
+            outcomes |= _labelled(_part_of(whole, region, function, span), label.strip(","))
     return outcomes
+
+
+def _part_of(whole: Sample, region: str | None, function: str | None, phase: Span | None = None) -> Sample:
+    """The operations from the clients of a region, of a function, or of both. A phase has only their counts."""
+    recording = whole.recording
+    begin_ns, end_ns = phase or (recording.warm_up_ns, inf)
+    unsent = [each for each in whole.of_all.unsent(region, function) if begin_ns <= each.intended_ns < end_ns]
+    operations = () if phase else _select_operations(recording, whole.operations, region, function)
+    return replace(whole, operations=operations, unsent=unsent, region=region, function=function, phase=phase)
 
 
 def _of_all_logs(outcomes: Mapping[str, Outcome], services: Collection[str], messages: int) -> dict[str, Outcome]:
@@ -246,23 +285,23 @@ def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
 
 def _of_service(view: Recording, label: str) -> dict[str, Outcome]:
     """Every metric for one service's view of a recording; metrics of operations also by function."""
-    counted = after_warm_up(view)
-    unsent = [operation for operation in view.abandoned if operation.intended_ns >= view.warm_up_ns]
-    shared = SharedCounts(view)
-    whole = Sample(view, counted, unsent, shared=shared)
+    totals = totals_of(view)
+    whole = _whole(view, totals)
     outcomes = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
-    of_functions: dict[str, Outcome] = {}
-    for function in shared.functions():
-        sample = _sample_of_label(view, counted, shared, region=None, function=function)
-        of_functions |= _labelled(sample, f"op={function}", f",{label}")
+    of_functions = _labelled(whole, "", label)
+    for function in whole.of_all.functions():
+        of_functions |= _labelled(_part_of(whole, None, function), f"op={function}", label)
     outcomes |= of_functions
     if _lacks_calls(view):
-        names = [f"{metric.name}[{label}]" for metric in (*OPERATIONS, DOWNTIME, *FAULTS) if not metric.of_run]
+        of_calls = (*OPERATIONS, AVAILABILITY, LONGEST_OUTAGE, NO_ANSWERS, REFUSED_SHARE, DOWNTIME, *FAULTS)
+        names = [f"{metric.name}[{label}]" for metric in of_calls if not metric.of_run]
         outcomes |= dict.fromkeys([*names, *of_functions], NoValue("record: history does not keep calls by services"))
-        outcomes[f"{IS_BOUND.name}[{label}]"] = None
+        outcomes |= {f"{metric.name}[{label}]": None for metric in (IS_BOUND, OUTAGE_IS_BOUND)}
     else:
-        outcomes |= labelled_downtimes(view)
-    return outcomes | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
+        outcomes |= by_users(view, totals, _with_values(outcomes, f"[{label}]"))
+    for workload, of_workload in by_workload(view).items():
+        outcomes |= _labelled(_whole(of_workload, totals, workload=workload), f"workload={workload}", label)
+    return outcomes | _of_groups(view, f",{label}")
 
 
 def _lacks_calls(view: Recording) -> bool:
@@ -271,25 +310,23 @@ def _lacks_calls(view: Recording) -> bool:
     return is_called and CallBegan in view.unrecorded
 
 
-def _of_workloads(views: Mapping[str, Recording], label: str = "") -> dict[str, Outcome]:
-    """The metrics of operations by workload."""
-    outcomes: dict[str, Outcome] = {}
-    for workload, view in views.items():
-        unsent = [operation for operation in view.abandoned if operation.intended_ns >= view.warm_up_ns]
-        sample = Sample(view, after_warm_up(view), unsent, shared=SharedCounts(view))
-        outcomes |= _labelled(sample, f"workload={workload}", label)
+def _labelled(sample: Sample, label: str, service: str = "") -> dict[str, Outcome]:
+    """The metrics that support every label in `label`, a text such as `region=eu-west-1,op=write`, except `OF_USERS`.
+
+    Args:
+        service: the label of a service; it is added to every metric.
+    """
+    given = frozenset(part.partition("=")[0] for part in label.split(","))
+    labels = ",".join(filter(None, (label, service)))
+    outcomes = {f"{metric.name}[{labels}]": metric.outcome(sample) for metric in _with_labels(given)}
+    if not label or given.issubset(IN_PHASES):
+        outcomes |= percentiles_of_all(sample, labels)
     return outcomes
 
 
-def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, Outcome]:
-    """The metrics that support every label in `label`, a text such as `region=eu-west-1,op=write`, except downtime.
-
-    Args:
-        more: the label of a service, with a leading comma; it is added to every metric.
-    """
-    given = {part.partition("=")[0] for part in label.split(",")}
-    matching = (metric for metric in METRICS.values() if metric.labels and given.issubset(metric.labels))
-    return {f"{metric.name}[{label}{more}]": metric.outcome(sample) for metric in matching if metric not in DOWNTIMES}
+@cache
+def _with_labels(labels: frozenset[str]) -> list[Metric]:
+    return [metric for metric in METRICS.values() if labels.issubset(metric.labels) and metric not in OF_USERS]
 
 
 def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:
@@ -300,32 +337,6 @@ def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:
     return by_type
 
 
-def _labels(recording: Recording, counted: Sequence[Operation], shared: SharedCounts) -> Iterator[tuple[str, Sample]]:
-    """Operations by client region, by function, and by both, under their labels."""
-    for region, function in _parts(recording, shared):
-        if label := _label(region, function):
-            yield label, _sample_of_label(recording, counted, shared, region=region, function=function)
-
-
-def _parts(recording: Recording, shared: SharedCounts) -> Iterator[Part]:
-    return product((*_client_regions(recording), None), (None, *shared.functions()))
-
-
-def _sample_of_label(
-    recording: Recording,
-    counted: Sequence[Operation],
-    shared: SharedCounts,
-    *,
-    region: str | None,
-    function: str | None,
-) -> Sample:
-    unsent = [
-        operation for operation in shared.unsent(region, function) if operation.intended_ns >= recording.warm_up_ns
-    ]
-    selected = _select_operations(recording, counted, region, function)
-    return Sample(recording, selected, unsent, region=region, function=function, shared=shared)
-
-
 def _select_operations(
     recording: Recording, operations: Sequence[Operation], region: str | None, function: str | None
 ) -> Sequence[Operation]:
@@ -333,7 +344,7 @@ def _select_operations(
     if isinstance(operations, LongHistory):
         conditions = {"region = ?": region, "function = ?": function}
         given = {condition: name for condition, name in conditions.items() if name is not None}
-        return operations.only(" AND ".join(given), *given.values())
+        return operations.only(" AND ".join(given), *given.values()) if given else operations
     if function is not None:
         operations = [operation for operation in operations if operation.function == function]
     if region is not None:
@@ -344,8 +355,3 @@ def _select_operations(
 
 def _client_regions(recording: Recording) -> list[str]:
     return sorted({recording.topology.regions[client] for client in recording.topology.clients})
-
-
-def _label(region: str | None, function: str | None) -> str:
-    parts = ("region", region), ("op", function)
-    return ",".join(f"{name}={value}" for name, value in parts if value is not None)

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 from splitbrain.cluster.nearest_rank import rank_of
 from splitbrain.experiments.measure.metrics.columns import NEVER, OUTCOMES, Columns, is_rejection
 from splitbrain.experiments.measure.metrics.outages import Span
-from splitbrain.experiments.measure.percentiles import percentile
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 
 if TYPE_CHECKING:
@@ -65,8 +64,12 @@ class Counted(Protocol):
     def latency_mean_ns(self) -> float | None:
         """The mean latency of the answered operations; None if there are none."""
 
-    def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
-        """A percentile of the latencies of the answered operations; None if there are fewer than `at_least`."""
+    def latency_ns(self, per_mille: int, *, at_least: int = 1, unanswered: int = 0) -> int | None:
+        """A percentile of the latencies of the answered operations; None if there are fewer than `at_least`.
+
+        Args:
+            unanswered: so many further operations count as slower than all. If it is one of them, it is None too.
+        """
 
 
 class CountedColumns:
@@ -124,8 +127,10 @@ class CountedColumns:
     def latency_mean_ns(self) -> float | None:
         return int(self._latencies_ns.sum()) / len(self._latencies_ns) if len(self._latencies_ns) else None
 
-    def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
-        return percentile(self._latencies_ns, per_mille, at_least=at_least)
+    def latency_ns(self, per_mille: int, *, at_least: int = 1, unanswered: int = 0) -> int | None:
+        count = len(self._latencies_ns)
+        rank = rank_of(count + unanswered, per_mille)
+        return int(self._latencies_ns[rank - 1]) if count >= max(1, at_least, rank) else None
 
 
 class RegionFunction(NamedTuple):
@@ -230,12 +235,12 @@ class CountedGroup:
     def latency_mean_ns(self) -> float | None:
         return self._latencies_ns / self.answered if self.answered else None
 
-    def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
+    def latency_ns(self, per_mille: int, *, at_least: int = 1, unanswered: int = 0) -> int | None:
         counts = self._histogram(PARTS_NS[0], 0, None)
         count = sum(counts.values())
-        if count < max(1, at_least):
+        rank, begin_ns = rank_of(count + unanswered, per_mille), 0
+        if count < max(1, at_least, rank):
             return None
-        rank, begin_ns = rank_of(count, per_mille), 0
         for part_ns, finer_ns in pairwise((*PARTS_NS, 0)):
             for part in sorted(counts):
                 if rank <= counts[part]:

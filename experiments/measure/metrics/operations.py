@@ -11,6 +11,9 @@ P99_NEEDS = 100  # values; with fewer the 99th percentile is the largest, which 
 P99_9_NEEDS = 1_000
 BY = ("region", "op", "workload")
 IN_PHASES = (*BY, *PHASE_LABELS)
+PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, "latency_p99_ms": 990}
+PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999, "latency_max_ms": 1000}
+OF_ALL_REQUESTS = "answered=any"  # the last label of the `percentiles_of_all`
 LATENCY = "from when an operation was due until its answer, of those that were answered"
 
 
@@ -33,18 +36,27 @@ def _latency_ms(per_mille: int, at_least: int = 1) -> Callable[[Sample], float |
     return lambda sample: in_ms(sample.counted.latency_ns(per_mille, at_least=at_least))
 
 
-def _availability(sample: Sample) -> float | None:
-    intended = sample.counted.total + len(sample.unsent)
-    return sample.counted.answered / intended if intended else None
+def _failed(sample: Sample) -> int:
+    return sample.counted.total - sample.counted.answered + len(sample.unsent)
+
+
+def percentiles_of_all(sample: Sample, label: str) -> dict[str, float]:
+    """The percentiles of all requests, in which a failed one is slower than any answer. Upper limits need them.
+
+    There are none if no request failed, since they then equal those of the answers. One is missing too if so many
+    requests failed that it is endless.
+    """
+    values = {}
+    if failed := _failed(sample):
+        for name, per_mille in (PER_MILLE_IN_PHASES if sample.phase else PER_MILLE).items():
+            if (latency_ns := sample.counted.latency_ns(per_mille, unanswered=failed)) is not None:
+                values[f"{name}[{','.join(filter(None, (label, OF_ALL_REQUESTS)))}]"] = latency_ns / MS
+    return values
 
 
 def _ok_fraction(sample: Sample) -> float | None:
     is_of_programs = ProgramFailed in (sample.recording.system_events or ())
     return sample.counted.count("ok") / sample.counted.total if is_of_programs and sample.counted.total else None
-
-
-def _longest_outage_ms(sample: Sample) -> float | None:
-    return in_ms(sample.timed.longest_outage_ns) if sample.measured_s() > 0 else None
 
 
 OPERATIONS = (
@@ -61,11 +73,12 @@ OPERATIONS = (
     Metric(
         "failed",
         "count",
-        "operations that had no effect",
-        lambda sample: sample.counted.count("fail"),
-        labels=BY,
-        more="A screen's `170 failed` counts something else: the requests that got no answer, "
-        "timeouts too, which are `unanswered`.",
+        "operations that were due and got no answer: they timed out, ended with an error, or were never sent. A "
+        "compare that finds another value and a service's own refusal are answers",
+        _failed,
+        "lower",
+        0.1,
+        labels=IN_PHASES,
     ),
     Metric(
         "rejected",
@@ -156,48 +169,17 @@ OPERATIONS = (
         labels=BY,
     ),
     Metric("latency_max_ms", "ms", f"longest time {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=BY),
-    Metric(
-        "unanswered",
-        "count",
-        "operations that were due and not answered, sent or not; latencies leave them out",
-        lambda sample: sample.counted.total - sample.counted.answered + len(sample.unsent),
-        "lower",
-        0.1,
-        labels=BY,
-    ),
+    Metric("unanswered", "count", "the same as `failed`", _failed, "lower", 0.1, labels=BY),
     Metric("ok_fraction", "share", "for programs: ok / operations that were sent", _ok_fraction, "higher", 0.005),
-    Metric(
-        "availability",
-        "share",
-        "share of the operations due that were answered: before the client gave up, the application sent a "
-        "result or a refusal of its own, not with busy or a time-out inside the system. If a fault lasts to the end, "
-        "where it is healed, a later reply counts only if it took at most twice as long as the slowest earlier answer "
-        "to the same client node and function, of those due since the last injection or in the last second",
-        _availability,
-        "higher",
-        0.005,
-        "absolute",
-        labels=IN_PHASES,
-    ),
     Metric(
         "uptime",
         "share",
         "share of the time that was up, over all client nodes. A node is up while the last of its operations that fell "
-        "due is one that gets an answer, except in its outages of a second or more (see `longest_outage_ms`)",
+        "due is one that gets an answer, except while it gets no answer for a second or more",
         lambda sample: sample.timed.uptime,
         "higher",
         0.005,
         "absolute",
-        labels=IN_PHASES,
-    ),
-    Metric(
-        "longest_outage_ms",
-        "ms",
-        "longest time in which no operation was answered, from when one was due, or was left waiting by the last "
-        "answer, until the next answer. Without the label `region`, an answer to any region ends an outage",
-        _longest_outage_ms,
-        "lower",
-        0.1,
         labels=IN_PHASES,
     ),
 )

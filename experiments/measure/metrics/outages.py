@@ -160,16 +160,6 @@ class ServedBatches(ABC):
             before += batch.ended_ns[batch.ok].searchsorted(spans)
         return [end - begin for begin, end in before.tolist()]
 
-    def longest_in(self, spans: Sequence[Span]) -> list[int]:
-        """For each span, the longest part of an outage inside it, in ns."""
-        longest_ns = [0] * len(spans)
-        for outages in self._outages():
-            for index, span in enumerate(spans):
-                inside = outages.overlapping(span)
-                begin_ns, end_ns = (_clipped(times_ns[inside], span) for times_ns in outages)
-                longest_ns[index] = int((end_ns - begin_ns).max(initial=longest_ns[index]))
-        return longest_ns
-
     def uptime_in(self, spans: Sequence[Span], stop_ns: int) -> list[float | None]:
         """For each span, the share of the client nodes' time that was up; None if no operation stands for any of it.
 

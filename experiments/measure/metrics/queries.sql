@@ -107,11 +107,6 @@ SELECT run, phase, count(*) FILTER (outcome = 'ok' AND ended_ns >= begin_ns AND 
        / any_value((end_ns - begin_ns) / 1e9) AS throughput_ops_s
 FROM phases LEFT JOIN arrivals USING (run) GROUP BY run, phase
 
--- longest_outage_ms: a row for each run and phase
-SELECT run, phase,
-       max(greatest(0, least(o.end_ns, p.end_ns) - greatest(o.begin_ns, p.begin_ns))) / 1e6 AS longest_outage_ms
-FROM outages o JOIN phases p USING (run) WHERE node = -1 GROUP BY ALL
-
 -- uptime: a row for each run and phase
 SELECT run, phase, sum(up_ns) / sum(whole_ns) AS uptime FROM up SEMI JOIN phases USING (run, phase) GROUP BY ALL
 

@@ -7,6 +7,7 @@ from splitbrain.experiments.measure.metric_name import MetricName
 _RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
 _BOUND_IF = {
     "downtime_ms": ("downtime_is_bound",),
+    **dict.fromkeys(("longest_outage_ms", "no_answers_ms"), ("outage_is_bound",)),
     **dict.fromkeys(_RECOVERIES, ("unrecovered", "recoveries_cut_short")),
 }
 
@@ -23,7 +24,7 @@ def may_be_bound(name: str) -> bool:
 
 
 def is_lower_bound(name: str, metrics: Mapping[str, float | None]) -> bool:
-    """Whether the true value may be larger: it is a downtime or a recovery time, and a recovery was not seen."""
+    """Whether the true value may be larger: it is the length of an outage or a recovery that had not ended."""
     metric, labels = MetricName.parse(name)
     return any(metrics.get(str(MetricName(count, labels))) for count in _BOUND_IF.get(metric, ()))
 

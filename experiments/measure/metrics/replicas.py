@@ -149,34 +149,34 @@ def _writes_lost_is_bound(sample: Sample) -> float | None:
     return int(not shows_all_losses(run)) if run.history and has_registers_or_sets(run) else None
 
 
-def stale_gets(run: Recording) -> list[Operation]:
+@once_per_history
+def stale_gets(run: Recording) -> list[Finding]:
     """The stale reads of stores with siblings, after the warm-up. Raises NoValue if they can't be judged."""
     if set(run.models.values()).isdisjoint(SIBLINGS):
         return []
-    reads = (finding.read for _, judged in judged_stores(Sample(run, ())) for finding in judged.stale)
-    return [read for read in reads if read.intended_ns >= run.warm_up_ns]
+    from splitbrain.experiments.measure.metrics.last_write_wins import still_stale  # lazy: few runs have siblings
+
+    findings = (finding for _, judged in judged_stores(Sample(run, ())) for finding in judged.stale)
+    return list(still_stale(run, (finding for finding in findings if finding.read.intended_ns >= run.warm_up_ns)))
 
 
-def _staleness(sample: Sample) -> tuple[float, float]:
-    """The share of stale reads and their largest age in ms, over siblings, registers and sets."""
-    since_ns, stores = sample.recording.warm_up_ns, judged_stores(sample)
-    reads = sum(sum(1 for _ in _gets(system)) if since_ns else judged.reads for system, judged in stores)
-    ages_ns = [
-        finding.read.invoke_ns - (finding.write.return_ns or 0)
-        for _, judged in stores
-        for finding in judged.stale
-        if finding.read.intended_ns >= since_ns
-    ]
-    stale, age_ns = len(ages_ns), max(ages_ns, default=0)
-    if found := stale_reads(sample.recording):
-        reads, stale, age_ns = reads + found.reads, stale + found.stale, max(age_ns, found.age_max_ns)
-    elif not stores:
+def require_judged_reads(sample: Sample) -> None:
+    """Raise NoValue unless a run's reads can show whether they were stale."""
+    stores, found = judged_stores(sample), stale_reads(sample.recording)
+    if not found and not stores:
         raise _without_data(sample)
-    if not reads:
-        raise NoValue("no read succeeded after the warm-up" if since_ns else "no read succeeded")
+    if not (found and found.reads) and not any(True for system, _ in stores for _ in _gets(system)):
+        raise NoValue("no read succeeded after the warm-up" if sample.recording.warm_up_ns else "no read succeeded")
     if not (found and found.is_tested) and not any(judged.writes_read for _, judged in stores):
         raise NoValue("no read began after a write to its key was acknowledged")
-    return stale / reads, age_ns / MS
+
+
+def _stale_age_max_ms(sample: Sample) -> float:
+    require_judged_reads(sample)
+    ages_ns = [finding.read.invoke_ns - (finding.write.return_ns or 0) for finding in stale_gets(sample.recording)]
+    if found := stale_reads(sample.recording):
+        ages_ns.append(found.age_max_ns)
+    return max(ages_ns, default=0) / MS
 
 
 def _converged_ms(sample: Sample) -> float | None:
@@ -289,23 +289,11 @@ REPLICAS = (
         models=SIBLINGS,
     ),
     Metric(
-        "stale_reads_share",
-        "share",
-        "share of the successful reads after the warm-up that miss a write which was acknowledged before they began. "
-        "A read misses a write if it returns a value whose write had ended before that one began, or a set, list or "
-        "siblings with neither its value nor one that replaced it",
-        lambda sample: _staleness(sample)[0],
-        "lower",
-        0.001,
-        "absolute",
-        models=(*MODELS, *SIBLINGS),
-    ),
-    Metric(
         "stale_age_max_ms",
         "ms",
         "longest time from a write's acknowledgement to the start of a read that misses it, over the reads of "
         "`stale_reads_share`; 0 if none is stale",
-        lambda sample: _staleness(sample)[1],
+        _stale_age_max_ms,
         "lower",
         0.1,
         models=(*MODELS, *SIBLINGS),

@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     import numpy as np
     from numpy.typing import NDArray
 
+    from splitbrain.experiments.measure.users.totals import Totals
+
 MS = 1e6  # ns
 SECOND = 1e9  # ns
 
@@ -45,9 +47,11 @@ class Sample:
     messages: Sequence[Observed] | None = None  # the messages of one type; None: all
     region: str | None = None  # of the clients; None: all
     function: str | None = None
+    workload: str | None = None
     recovered: Sequence[Recovery] | None = None  # recoveries from all faults, if computed already
     shared: SharedCounts | None = None  # the recording's counts; `operations` is then a part of its history
     phase: Span | None = None  # one of those of `shared`, which has its operations; None: the measured time
+    totals: Totals | None = None  # of all workloads, if computed already
 
     def of_model(self, model: str) -> Sequence[Operation] | None:
         """The operations of the workloads that have this model; None if there is no such workload.
@@ -234,7 +238,7 @@ class Metric(NamedTuple):
     def of_performance(self) -> bool:
         """Whether it measures speed, availability or a cache stampede, which a machine that is too small distorts."""
         return self.unit in ("ms", "s", "ops/s") or self.name in (
-            *("availability", "uptime", "downtime_is_bound", "utilisation_max", "in_flight_mean"),
+            *("availability", "uptime", "downtime_is_bound", "outage_is_bound", "utilisation_max", "in_flight_mean"),
             # Queries pile up while the first one is open, so a slower machine makes more of them.
             *("queries_per_expiry", "queries_per_expiry_max", "queries_per_expiry_server_max"),
             "replayed_max",  # a slower machine writes shorter streams

@@ -24,7 +24,6 @@ class Timed(NamedTuple):
     """The service that some clients got during a span."""
 
     oks: int
-    longest_outage_ns: int | None  # None: they have no operations
     uptime: float | None
 
 
@@ -121,9 +120,8 @@ class SharedCounts:
         part = self._canonical_part(region, function)
         if part not in self._timed:
             served, spans = self.served(*part), self._spans
-            longest_ns = served.longest_in(spans) if served.of_node else [None] * len(spans)
             uptimes = served.uptime_in(spans, self._recording.asked_until_ns)
-            self._timed[part] = dict(zip(spans, map(Timed, served.oks_in(spans), longest_ns, uptimes), strict=True))
+            self._timed[part] = dict(zip(spans, map(Timed, served.oks_in(spans), uptimes), strict=True))
         return self._timed[part][span]
 
     def counted(self, region: str | None, function: str | None, phase: Span | None = None) -> Counted:

@@ -116,6 +116,7 @@ class ServiceInfo(msgspec.Struct, frozen=True):
     longest_timeout_ns: int = 0  # see `Actor.longest_wait_ns`
     has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
     unchecked: str = ""  # why some of its invariants are never checked
+    keeps_last_write: bool = False  # whether it settles a conflict by dropping all but the last write
     has_cpu: bool = False  # whether its servers' CPUs are modelled
     calls: tuple[str, ...] = ()  # the services that its class declares it calls
     retried_calls: tuple[str, ...] = RETRIED_CALLS  # the functions that it calls until they answer

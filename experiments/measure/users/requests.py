@@ -61,6 +61,11 @@ class Requests(NamedTuple):
         """An unanswered request waits for ever."""
         return np.where(self.answered, (self.ended_ns - self.due_ns) / 1e6, np.inf)
 
+    @property
+    def is_awaited(self) -> NDArray[np.bool_]:
+        """False for the requests that count as served without an answer. Nobody waited, so they show nothing."""
+        return self.answered | ~self.served
+
     def where(self, chosen: slice | NDArray[np.bool_] | NDArray[np.intp]) -> Requests:
         return Requests._make(column[chosen] for column in self)
 

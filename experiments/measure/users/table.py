@@ -98,7 +98,7 @@ class Table:
             return WindowCell(count, answered, served / count if count else None, p50, p99, None, stale, refused)
         length_ns = max(1, sum(span.end_ns - span.begin_ns for span in spans))
         throughput_ops_s = answered * 1e9 / length_ns
-        return WindowCell(count, answered, self._served_time(groups, spans), p50, p99, throughput_ops_s, stale, refused)
+        return WindowCell(count, answered, self.served_time(groups, spans), p50, p99, throughput_ops_s, stale, refused)
 
     def downtime_ms(self, groups: Collection[Group], span: Span | None = None) -> float | None:
         """The downtime of the worst of these groups, which is that of its pool; None without groups."""
@@ -133,7 +133,7 @@ class Table:
             activity[pool.groups] = Span(begin_ns, end_ns), max(1, open_ns) / (min(end_ns, self.span.end_ns) - begin_ns)
         return activity
 
-    def _served_time(self, groups: Collection[Group], spans: Sequence[Span]) -> float | None:
+    def served_time(self, groups: Collection[Group], spans: Sequence[Span]) -> float | None:
         """The share of a closed loop's time in which its clients were served; None if they had finished."""
         down_ns = total_ns = 0.0
         for pool in self._pools_of(groups):

@@ -12,7 +12,6 @@ Terms:
 
 Each line imports only those above it. `experiments/results/store/harms.py` has the stored types.
   chance.py      whether two shares of requests differ by more than chance
-  spans.py       arithmetic on times
   severity.py    how bad a harm is (main_cause.py: its cause, from those of its requests)
   causes/        what the cluster lacked at each time, and why each request waited or failed
   losses/        the writes that were lost

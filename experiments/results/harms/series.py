@@ -9,9 +9,10 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column
+from splitbrain.experiments.measure.users.spans import clipped
 from splitbrain.experiments.results.harms.evidence.classes import Classes, classify
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts
-from splitbrain.experiments.results.harms.spans import clipped
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.store.harms import Impact
 
 

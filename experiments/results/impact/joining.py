@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.spans import length_ns, without
 from splitbrain.experiments.results.harms.cells.words import are_apart
 from splitbrain.experiments.results.harms.evidence.evidence import Facts
-from splitbrain.experiments.results.harms.spans import length_ns, without
 from splitbrain.experiments.results.impact.part import Part
 from splitbrain.experiments.results.periods.marks import differ
 from splitbrain.experiments.results.periods.run import RunPeriod

@@ -16,12 +16,14 @@ from msgspec.structs import replace
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.constants import EXPLAINS
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, Mask
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
 from splitbrain.experiments.results.impact.part import Part
 from splitbrain.experiments.results.store.harms import Impact, LateTime
-from splitbrain.experiments.results.store.lag import EXPLAINS, LATE_NS
+from splitbrain.experiments.results.store.lag import LATE_NS
 
 
 def is_due_to_lag(part: Part) -> bool:

@@ -11,10 +11,11 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import REFUSED, Evidence, Facts
+from splitbrain.experiments.measure.users.constants import REFUSED
+from splitbrain.experiments.measure.users.spans import clipped, covered_ns, length_ns, union, without
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
 from splitbrain.experiments.results.harms.main_cause import main_cause, requests_with
-from splitbrain.experiments.results.harms.spans import clipped, covered_ns, length_ns, union, without
 from splitbrain.experiments.results.impact.joining import Joined
 from splitbrain.experiments.results.impact.part import Part
 from splitbrain.experiments.results.impact.throughput import ops_s, overall_ops_s

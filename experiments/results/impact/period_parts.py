@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.spans import without
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import MANY_TESTS
-from splitbrain.experiments.results.harms.spans import without
 from splitbrain.experiments.results.impact.part import (
     OF_OUTAGES,
     Part,

@@ -6,7 +6,7 @@ from typing import TypeAlias
 import numpy as np
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
-from splitbrain.experiments.results.harms.evidence.evidence import Mask
+from splitbrain.experiments.measure.users.columns import Mask
 from splitbrain.experiments.results.periods.latencies import LEAST_CHANGED_ANSWERS, RunLatencies, slow_from_ns
 from splitbrain.experiments.results.periods.marks import Users
 from splitbrain.experiments.results.periods.requests import Requests

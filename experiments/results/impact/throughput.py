@@ -4,8 +4,9 @@ from collections.abc import Sequence
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, UserSet
-from splitbrain.experiments.results.harms.spans import covers, length_ns
+from splitbrain.experiments.measure.users.columns import UserSet
+from splitbrain.experiments.measure.users.spans import covers, length_ns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 
 
 def ops_s(evidence: Evidence, users: UserSet, spans: Sequence[Span]) -> float:

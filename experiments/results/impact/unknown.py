@@ -8,9 +8,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Facts, UserSet
-from splitbrain.experiments.results.harms.spans import clipped, length_ns, union
-from splitbrain.experiments.results.store.harms import DELIVERY, Harm
+from splitbrain.experiments.measure.users.columns import UserSet
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.spans import clipped, length_ns, union
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Facts
+from splitbrain.experiments.results.store.harms import Harm
 
 LEAST_NS = 500_000_000  # a shorter outage or fault may well harm nobody
 LEAST_IN_OUTAGE = 3  # the requests that show users to be unharmed during an outage of the cluster

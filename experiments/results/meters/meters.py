@@ -27,7 +27,7 @@ from splitbrain.cluster.journal import (
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
 from splitbrain.experiments.measure.recording.services import caller
-from splitbrain.experiments.results.harms.evidence.evidence import REFUSED
+from splitbrain.experiments.measure.users.constants import REFUSED
 from splitbrain.experiments.results.meters.answers import Answers, Due
 from splitbrain.experiments.results.meters.families import BOUNDS_NS, ENDED_FAMILY
 from splitbrain.experiments.results.meters.group_meters import GroupMeters

@@ -7,7 +7,7 @@ Terms:
   period    the intervals that began with the same change, under the same faults: one, unless a step repeats.
   group     the users of one region and workload who call one function.
   call      the groups of one workload and function, in all regions.
-  outage    a time in which a group got no answer.
+  outage    a time in which a group got no answer. `measure/users/outages.py` finds them, also for the metrics.
   piece     the part of an outage that lies in one span of a period.
   stated    large or long enough for a cell to show it.
   lag       how late a busy machine ran a host's work. It leaves a number *open* if it may have changed it much.
@@ -16,7 +16,6 @@ Terms:
 
 One run:
   intervals.py   divides its time
-  outages.py     finds its outages from the arrivals of answers
   requests.py    says at which time each request counts
   usual.py       the usual waits, shares and rates
   run.py         the requests and outages of any of its periods

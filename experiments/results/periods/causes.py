@@ -8,11 +8,11 @@ import numpy as np
 from msgspec.structs import replace
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.spans import length_ns, union
 from splitbrain.experiments.results.harms.cells.cause_words import MOST_REQUESTS
 from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.evidence.evidence import Facts
 from splitbrain.experiments.results.harms.main_cause import requests_with, without_names
-from splitbrain.experiments.results.harms.spans import length_ns, union
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.latencies import RunLatencies
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Requests

@@ -16,14 +16,14 @@ import numpy as np
 
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.percentiles import weighted_percentile
+from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, is_beyond_chance, pooled
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.periods.usual import UsualWait
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.lag import LATE_NS, LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
 

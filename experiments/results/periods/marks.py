@@ -7,10 +7,10 @@ import numpy as np
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.spans import without
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import ONE_TEST, Tally, is_beyond_chance, pooled
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Mask
-from splitbrain.experiments.results.harms.spans import without
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.timeline import UserGroup

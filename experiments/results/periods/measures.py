@@ -7,9 +7,9 @@ from typing import Literal, NamedTuple, TypeAlias
 import numpy as np
 
 from splitbrain.experiments.measure.percentiles import weighted_percentile
+from splitbrain.experiments.measure.users.columns import Column
+from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.chance import Tally, pooled
-from splitbrain.experiments.results.harms.evidence.evidence import Column
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.latencies import LEAST_ANSWERS, LEAST_CHANGED_ANSWERS, are_apart
 from splitbrain.experiments.results.periods.rates import Throughput, throughputs_in

@@ -8,9 +8,9 @@ import numpy as np
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column
+from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
-from splitbrain.experiments.results.harms.evidence.evidence import Column
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.store.timeline import UserGroup
 

@@ -15,10 +15,11 @@ import numpy as np
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.outages import GroupOutage
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Mask
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.periods.intervals import Interval
-from splitbrain.experiments.results.periods.outages import GroupOutage
 
 NO_OUTAGE = -1
 

@@ -11,15 +11,17 @@ from numpy.typing import NDArray
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Facts, Mask
+from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.outages import GroupOutage
+from splitbrain.experiments.measure.users.spans import clipped, covers, length_ns, union
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
-from splitbrain.experiments.results.harms.spans import clipped, covers, length_ns, union
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Steps, intervals_of
-from splitbrain.experiments.results.periods.outages import GroupOutage, outages_of
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Requests, measured_requests, requests_as_due
 from splitbrain.experiments.results.periods.usual import Usual, usual_of, with_users_of
 from splitbrain.experiments.results.store import StoreError, Summary
-from splitbrain.experiments.results.store.harms import DELIVERY, Impact, SpanMs
+from splitbrain.experiments.results.store.harms import Impact, SpanMs
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 LEAST_STATED_NS = 300_000_000  # the failures of a shorter time without answers are only counted
@@ -63,7 +65,7 @@ class CountedRun:
 
     @cached_property
     def all_outages(self) -> list[GroupOutage]:
-        return outages_of(self.evidence)
+        return self.evidence.outages()
 
     @cached_property
     def outages(self) -> list[GroupOutage]:

@@ -8,11 +8,11 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.actors.settings import MS
+from splitbrain.experiments.measure.users.constants import DELIVERY, REFUSED
+from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, is_beyond_chance
-from splitbrain.experiments.results.harms.evidence.evidence import REFUSED
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.causes import commonest_error
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.latencies import (
@@ -25,7 +25,6 @@ from splitbrain.experiments.results.periods.latencies import (
 from splitbrain.experiments.results.periods.marks import Kind, Marked, Users, alike_sets, counted, differ, tally_of
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 

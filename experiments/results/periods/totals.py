@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.cells.medians import median_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.run import RunPeriod, RunReader, users_in
 from splitbrain.experiments.results.periods.unanswered import Unanswered, unanswered_in
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 

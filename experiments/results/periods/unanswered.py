@@ -8,11 +8,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 from typing import NamedTuple
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
 from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.run import Piece, RunPeriod, users_in
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 # Groups are listed together if their times differ by at most this share of the longest, or by this length.

@@ -26,8 +26,6 @@ MOST_STEP_ROWS = 20
 LESS_THROUGHPUT = 0.9  # of the usual; a closed loop that keeps more shows its harm in its requests alone
 LOAD_CHANGE = "load change"  # the `fault` of a harm that follows a new phase of a workload
 TOO_FEW_REPLICAS = ("unavailable", "too-few-replicas")  # the errors by which a store names that cause
-DELIVERY = "delivery"  # the function of the users who wait for an acknowledged message to reach its consumer
-SENDS = {"messages": "send", "orders": "add"}  # by model: the function whose value goes on to a consumer
 
 
 class Cause(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -14,10 +14,10 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import Metric, metric_definition
 from splitbrain.experiments.measure.over_seeds import ABOUT, AT_LEAST, UNDER, OverSeeds
+from splitbrain.experiments.measure.users.constants import EXPLAINS
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.summary import Expected, Summary
 
-EXPLAINS = 0.5  # lag explains a wait, a harm or a change if it can account for this share of it
 WAKE_UPS = 8  # about as many as one request waits for, however long it takes
 IDLE_LAG_MS = 2.5  # of a request; on two idle cores, the hosts of a run make each other wait about that long
 LATE_NS = round(2 * IDLE_LAG_MS * 1e6)  # a request with so much lag shows a busy machine
@@ -40,7 +40,7 @@ class Lag(NamedTuple):
     def best(self, name: str) -> float:
         """A metric's value without the lag; the best that any run can have if the effect is unknown."""
         value, parsed, metric = self.metrics[name], MetricName.parse(name), metric_definition(name)
-        if not metric.of_performance or parsed.metric in (HOST_LAG, "downtime_is_bound"):
+        if not metric.of_performance or parsed.metric in (HOST_LAG, "downtime_is_bound", "outage_is_bound"):
             return value
         if self.hides_answers and parsed.metric in OF_ANSWERS:
             return _ideal(metric)

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from splitbrain.actors.history import Abandoned
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, FinalPhaseEntered, HostClock
 from splitbrain.experiments.define.plan.actors import topology_of, with_plan
-from splitbrain.experiments.measure.metrics.downtime import table_of, table_with
+from splitbrain.experiments.measure.metrics.user_table import table_of, table_with
 from splitbrain.experiments.measure.recording import Recording, record
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.long_history import LongHistory

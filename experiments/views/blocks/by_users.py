@@ -3,13 +3,13 @@
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import NamedTuple, TypeAlias
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.cells.words import short_whom
 from splitbrain.experiments.results.harms.chance import MANY_TESTS, pooled
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.latencies import APART, calls_of
 from splitbrain.experiments.results.periods.marks import differ
 from splitbrain.experiments.results.periods.measures import Counted, RunMeasures
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.views.blocks.block import BLANK, Column, Entry, Group
 from splitbrain.experiments.views.blocks.user_sets import named_user_sets

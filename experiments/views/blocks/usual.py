@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from statistics import median
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.cells.user_names import requests_text
 from splitbrain.experiments.results.harms.cells.words import are_apart, range_text
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import amount_text
 from splitbrain.experiments.views.blocks.block import BLANK, Column, Entry, Group

@@ -16,7 +16,7 @@ from typing import NamedTuple, TypeAlias
 from splitbrain.actors.history import Abandoned, Operation
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, Traffic
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span

@@ -6,8 +6,9 @@ from pathlib import Path
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column
 from splitbrain.experiments.results.harms.evidence.classes import Classes
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.impact.run_impact import impact_of

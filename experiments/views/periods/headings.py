@@ -5,11 +5,11 @@ from statistics import median
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.matching import Match
 from splitbrain.experiments.results.harms.cells.step_titles import row_title
 from splitbrain.experiments.results.harms.cells.words import some, spaced
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Step, later_loads
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.periods.table import PeriodTable, Row

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from splitbrain.experiments.measure.over_seeds import AT_LEAST, UNDER
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.cells.statement import Aspect, Statement
 from splitbrain.experiments.results.harms.cells.user_names import short_region, singular
 from splitbrain.experiments.results.harms.cells.words import (
@@ -22,7 +23,6 @@ from splitbrain.experiments.results.periods.rates import Rate
 from splitbrain.experiments.results.periods.run import users_in
 from splitbrain.experiments.results.periods.shares import Share
 from splitbrain.experiments.results.periods.unanswered import Unanswered
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import ROUGH, amount_text, number_text, share_text, time_range_text, time_text
 

@@ -9,8 +9,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of

@@ -13,9 +13,10 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.views.strips.marks import HEAL, keys_of, marks_of

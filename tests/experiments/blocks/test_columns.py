@@ -5,7 +5,8 @@ from msgspec.structs import replace
 from support.stores.made_harms import failover, grave
 from support.stores.made_periods import USERS, Fault, Hit, cut, failed, made, scenarios_of, shown_of, stale, taking
 
-from splitbrain.experiments.results.store.harms import DELIVERY, LateTime
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.results.store.harms import LateTime
 from splitbrain.experiments.results.store.summary import Effects, StepRecord
 from splitbrain.experiments.views.blocks.builder import block_of, worst_place_block
 from splitbrain.experiments.views.blocks.lines import block_lines

@@ -15,11 +15,12 @@ from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.quotes import _quote, _shows_finding
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, MEDIAN, REFUSED, SERVED, TAIL
 from splitbrain.experiments.compare.users.user_changes import Certainty
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.constants import REFUSED as REFUSAL
 from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.harms.evidence.evidence import REFUSED as REFUSAL
 from splitbrain.experiments.results.harms.evidence.evidence import Planned
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
-from splitbrain.experiments.results.store.harms import DELIVERY, VERSION
+from splitbrain.experiments.results.store.harms import VERSION
 
 FAULT = Step(10, 20)
 REFUSALS = Hit(15, 17, "refused", every=5)

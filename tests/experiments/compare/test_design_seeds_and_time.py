@@ -11,8 +11,8 @@ from splitbrain.experiments.compare.designs import time_served
 from splitbrain.experiments.compare.designs.time_served import time_served_share
 from splitbrain.experiments.compare.designs.worst_seed import differs_enough, is_set_by_arrivals
 from splitbrain.experiments.define.plan import WorkloadPlan
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.overview.readings import THROUGHPUT
-from splitbrain.experiments.results.store.harms import DELIVERY
 
 
 def with_rate(rate, **more):

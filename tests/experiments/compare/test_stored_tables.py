@@ -6,10 +6,11 @@ from support.stores.compared_runs import stored
 from support.stores.made_evidence import EU, US, USERS, Hit, Step, made, outage, slow, span
 
 from splitbrain.experiments.compare.users.stored_tables import classified_table, table_in_evidence, tables_without_lag
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
-from splitbrain.experiments.results.store.harms import DELIVERY, LOAD_CHANGE, Impact
+from splitbrain.experiments.results.store.harms import LOAD_CHANGE, Impact
 from splitbrain.experiments.results.store.lag import WAKE_UPS
 from splitbrain.experiments.results.store.other_releases import this_release
 

@@ -12,7 +12,7 @@ from splitbrain.actors.real.events import Answering, ProcessRestarted
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.models.link_rule import LinkTrouble
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import ServiceInfo
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.causes import links

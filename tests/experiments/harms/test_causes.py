@@ -10,7 +10,7 @@ import splitbrain
 from splitbrain.actors.history import Retried, Unanswered
 from splitbrain.actors.load import Saturated
 from splitbrain.cluster.journal import Journal
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.measure.recording.leadership import beliefs
 from splitbrain.experiments.measure.recording.long_history import LongHistory

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from support.growth import grown, lines_run
 
 import splitbrain
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.results.harms.causes.conditions import Condition
 from splitbrain.experiments.results.harms.causes.request_causes import causes_of
 

@@ -6,7 +6,7 @@ from support.histories.timelines import fail, fault, ok, recording
 from splitbrain.actors.events.distributed import EventTaken
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.results.harms.evidence.deliveries import NEVER_DELIVERED, deliveries_in
+from splitbrain.experiments.measure.metrics.deliveries import NEVER_DELIVERED, deliveries_in
 
 CRASH = fault("crash", 5_000, 6_000)
 USUAL = {1_000: 10, 2_000: 20, 3_000: 90, 4_000: 30}  # the first only shows that consumers run; the median is 30

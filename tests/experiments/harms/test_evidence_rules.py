@@ -10,9 +10,9 @@ from splitbrain.actors.history import CallBegan
 from splitbrain.actors.real.events import ExitedAfterError, FirstFilesLost, HttpReplied, ProcessExited, RestartScheduled
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.journal import NodeDraining, NodeStarted
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.deliveries import deliveries_in
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.deliveries import deliveries_in
 from splitbrain.experiments.results.harms.evidence.exits import exits_of, first_start_losses
 from splitbrain.experiments.results.harms.evidence.gather import evidence_of_requests
 from splitbrain.experiments.results.harms.evidence.lag_effect import lag_factors, lag_margin_ns, nears_timeout

@@ -4,8 +4,9 @@ import pytest
 from msgspec.structs import replace
 from support.stores.made_harms import EVERYONE, run, users
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.cells import user_names
-from splitbrain.experiments.results.store.harms import DELIVERY, LateTime
+from splitbrain.experiments.results.store.harms import LateTime
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.views.tables.lag_words import lag_line
 

@@ -1,9 +1,9 @@
 """When the result of a read was written, in a store that keeps the last write. Times are in ms."""
 
-from support.histories.timelines import ok, recording
+from support.histories.timelines import ok
 
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.results.harms.losses.last_write_wins import WriteOrder, _still_stale
+from splitbrain.experiments.measure.metrics.last_write_wins import WriteOrder
 
 
 def test_an_empty_result_was_written_by_the_last_delete_to_end_of_those_that_had_begun():
@@ -15,11 +15,3 @@ def test_an_empty_result_was_written_by_the_last_delete_to_end_of_those_that_had
 def test_a_missed_put_makes_a_read_stale_although_an_overlapping_one_ends_after_it():
     puts = [ok(100, 50, "put", value="a"), ok(110, 300, "put", value="slow"), ok(200, 50, "put", value="b")]
     assert WriteOrder(puts, 0).is_stale(ok(500, 10, "get", result=("a",)))
-
-
-def test_only_the_gets_of_overwriting_workloads_are_excused_for_returning_the_last_write():
-    puts = [ok(100, 50, "put", value="a"), ok(200, 50, "put", value="b")]
-    last, older = ok(500, 10, "get", result=("b",)), ok(600, 10, "get", result=("a",))
-    of_other = ok(700, 10, "get", result=("b",), workload="other")
-    gets = [last, older, of_other]
-    assert set(_still_stale(recording([*puts, *gets]), ["register"], gets)) == {older, of_other}

@@ -8,7 +8,7 @@ from support.stores.made_harms import harm
 from support.stores.made_store import PLAIN
 
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.results.harms.losses.last_write_wins import WriteOrder
+from splitbrain.experiments.measure.metrics.last_write_wins import WriteOrder
 from splitbrain.experiments.results.harms.losses.lost_writes import _may_hide_more, checks_losses, losses_of
 from splitbrain.experiments.results.harms.losses.remnants import proven_remnants
 from splitbrain.experiments.results.store.timeline import UserGroup

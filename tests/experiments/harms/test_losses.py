@@ -15,14 +15,14 @@ from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import CallBegan
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.metrics import columns
+from splitbrain.experiments.measure.metrics.deliveries import NEVER_DELIVERED, deliveries_in
 from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import merged
 from splitbrain.experiments.results.harms.evidence import file as evidence_file
-from splitbrain.experiments.results.harms.evidence.deliveries import NEVER_DELIVERED, deliveries_in
 from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
 from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
 from splitbrain.experiments.results.opening import open_run
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.recorded import recording_of
 
 NO_REPAIR = "hinted_handoff: false, conflicts: lww, quorum: strict, ask: needed, anti_entropy: none"

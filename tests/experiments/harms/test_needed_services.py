@@ -18,10 +18,9 @@ TOPOLOGY = Topology.of(dict.fromkeys(SERVICES, ("us",)))
 CALLED = {"browse": "", "query": "api", "look": "cache"}  # by workload
 
 
-def plan_with(**db_settings):
+def plan_with():
     services = tuple(
-        ServicePlan(name=name, system=PartPlan(name="dynamo", settings=db_settings if name == "db" else {}), servers=1)
-        for name in SERVICES
+        ServicePlan(name=name, system=PartPlan(name="dynamo", settings={}), servers=1) for name in SERVICES
     )
     workloads = tuple(
         WorkloadPlan(called=name, name="siblings", service=service, settings={}) for name, service in CALLED.items()
@@ -52,8 +51,9 @@ def test_a_declared_call_counts_although_it_was_never_made():
     assert needed_services(plan_with(), run, "browse") == {"web", "api", "cache"}
 
 
-@pytest.mark.parametrize(("conflicts", "expected"), [("lww", ["query"]), ("hybrid", ["query"]), ("dvv", [])])
-def test_only_siblings_in_a_store_that_keeps_the_last_write_are_overwritten(conflicts, expected):
+@pytest.mark.parametrize(("keeps_last_write", "expected"), [(True, ["query"]), (False, [])])
+def test_only_siblings_in_a_store_that_keeps_the_last_write_are_overwritten(keeps_last_write, expected):
     models = {"browse": "carts", "query": "siblings", "look": "siblings"}
-    run = replace(with_calls(("web", "api"), ("api", "db")), models=models)
-    assert overwriting_workloads(plan_with(conflicts=conflicts), run) == expected
+    known_of = {"db": SimpleNamespace(calls=(), keeps_last_write=keeps_last_write)}
+    run = replace(with_calls(("web", "api"), ("api", "db"), known_of=known_of), models=models)
+    assert overwriting_workloads(plan_with(), run) == expected

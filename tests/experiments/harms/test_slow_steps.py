@@ -6,7 +6,7 @@ from support.fabrics.stage import Stage, crash, step
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.faults.pause import Pause
 from splitbrain.cluster.journal import NOBODY
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import record
 from splitbrain.experiments.measure.recording.leadership import Belief, deposals
 from splitbrain.experiments.results.harms.evidence.gather import evidence_of_requests

@@ -2,7 +2,7 @@
 
 from support.stores.made_evidence import seconds, span
 
-from splitbrain.experiments.results.harms.spans import union, without
+from splitbrain.experiments.measure.users.spans import union, without
 
 
 def test_spans_that_touch_are_joined_and_leave_no_gap():

@@ -9,11 +9,12 @@ from support.stores.made_harms import harm, run, users
 from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.define.plan.plan import WorkloadPlan
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.results.harms.cells import step_titles
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow

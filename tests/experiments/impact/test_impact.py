@@ -11,10 +11,11 @@ from msgspec.structs import replace
 from support.stores.made_evidence import impact_of
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.evidence.classes import classify
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup

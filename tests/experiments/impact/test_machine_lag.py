@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
-from splitbrain.experiments.results.harms.evidence.evidence import RequestColumns
+from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during, _lag_of_wait
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.lag import WAKE_UPS, lag_of

@@ -20,13 +20,11 @@ from support.stores.made_evidence import (
     without_requests,
 )
 
-from splitbrain.experiments.results.periods.outages import outages_of
-
 
 def spans_by_group(evidence):
     """In seconds, by the index of each group that has any."""
     spans = {}
-    for group, time in outages_of(evidence):
+    for group, time in evidence.outages():
         spans.setdefault(group, []).extend(seconds([time]))
     return spans
 
@@ -61,7 +59,7 @@ def test_requests_need_not_fail():
 @pytest.mark.parametrize("steps", [[Step(6, 9)], [Step(1, 2)], [Step(5, 7), Step(8)], [Step(0)]])
 def test_steps_do_not_matter(steps):
     hits = [outage(6, 9), outage(12, 12.3, users=EU), Hit(15, 20)]
-    assert outages_of(made(steps, hits)) == outages_of(made([], hits))
+    assert made(steps, hits).outages() == made([], hits).outages()
 
 
 def test_only_the_measured_time_counts():
@@ -138,11 +136,11 @@ def failing_at_random(share, seed, *hits):
 
 @pytest.mark.parametrize("share", [0.1, 0.3, 0.5, 0.7])
 def test_requests_that_fail_at_random_make_an_outage_in_under_a_tenth_of_the_runs(share):
-    assert sum(bool(outages_of(failing_at_random(share, seed))) for seed in range(50)) < 5
+    assert sum(bool(failing_at_random(share, seed).outages()) for seed in range(50)) < 5
 
 
 def test_an_outage_of_half_a_second_stands_out_where_a_third_of_the_requests_fail():
-    assert all(outages_of(failing_at_random(1 / 3, seed, outage(10, 10.5))) for seed in range(50))
+    assert all(failing_at_random(1 / 3, seed, outage(10, 10.5)).outages() for seed in range(50))
 
 
 def test_a_region_that_is_idle_during_the_outage_of_another_has_none():
@@ -162,9 +160,13 @@ def test_a_long_pause_amid_failures_needs_no_test():
     assert spans_by_group(evidence) == of_both((11.92, 13.21))
 
 
-@pytest.mark.parametrize(("facts", "spans"), [(CLOSED, [(6, 9)]), ({}, [])])
-def test_in_a_closed_loop_two_waiting_clients_show_an_outage(facts, spans):
-    assert spans_by_group(without_requests(held(6, 9, **facts), 6.04, 9)) == of_both(*spans)
+@pytest.mark.parametrize("facts", [CLOSED, {}])
+def test_two_waiting_requests_show_an_outage_of_a_whole_workload(facts):
+    assert spans_by_group(without_requests(held(6, 9, **facts), 6.04, 9)) == of_both((6, 9))
+
+
+def test_one_waiting_request_of_an_open_loop_shows_no_outage():
+    assert spans_by_group(without_requests(held(6, 9), 6.02, 9)) == {}
 
 
 def test_a_closed_loop_whose_answers_all_take_long_has_no_outage():

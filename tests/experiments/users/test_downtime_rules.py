@@ -14,7 +14,7 @@ from support.histories.made import FAR, MS, NEAR, fault
 
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics import columns, measure
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import Unsent
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.overview.users import users_of

@@ -6,7 +6,7 @@ from support.histories import made
 from support.histories.long import lengthened
 from support.histories.made import MS
 
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.results.harms.cells.user_names import users_text
 from splitbrain.experiments.results.store.timeline import UserGroup
 

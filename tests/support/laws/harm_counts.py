@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 
-from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.measure.users.constants import DELIVERY
 
 SLOTS = ("failed", "refused", "stale")
 HARMED = "SELECT slot, due_ms, ended_ms FROM requests WHERE slot IS NOT NULL AND due_ms >= $begin_ms"

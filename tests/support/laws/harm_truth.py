@@ -9,8 +9,8 @@ from support.laws.harm_causes import assert_cause_holds
 from support.laws.harm_counts import answers_within, printed_count
 from support.laws.harm_files import MOST_CLIENTS
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.harms.cells.phrases import harm_text
-from splitbrain.experiments.results.store.harms import DELIVERY
 
 OF_REQUESTS = ("failed", "stale", "slow")
 LONGER = 1.1

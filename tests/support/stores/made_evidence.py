@@ -9,8 +9,9 @@ from typing import NamedTuple
 import numpy as np
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Planned, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Planned
 from splitbrain.experiments.results.impact import run_impact
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.run.trial import plan_of

@@ -21,8 +21,9 @@ from support.stores.made_evidence import ns, plan_with, span
 
 from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.define.scenario import ScenarioPlan
+from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Planned, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Planned
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.run_impact import impact_of

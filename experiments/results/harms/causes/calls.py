@@ -38,7 +38,7 @@ def _calls_between_services(plan: Plan, recording: Recording) -> set[tuple[str, 
 
 def overwriting_workloads(plan: Plan, recording: Recording) -> list[str]:
     """The workloads of the model `siblings` whose store settles a conflict by keeping only the last write."""
-    stores = {part.name for part in plan.parts if part.system.settings.get("conflicts") in ("lww", "hybrid")}
+    stores = {name for name, service in recording.known_of.items() if service.keeps_last_write}
     return [
         name
         for name, model in recording.models.items()

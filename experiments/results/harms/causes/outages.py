@@ -14,14 +14,14 @@ from typing import NamedTuple, get_args
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.span import Span, measured
 from splitbrain.experiments.measure.users.requests import OK, Requests, merged
+from splitbrain.experiments.measure.users.spans import clipped
 from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, shown_name
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
-from splitbrain.experiments.results.harms.spans import clipped
 from splitbrain.experiments.results.store.harms import Outage, OutageKind
 
 SHORT_FAULT_NS = 2 * SECOND  # a failover includes the wait for servers that are back this soon

@@ -20,15 +20,16 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import Group, Requests
+from splitbrain.experiments.measure.users.spans import covered_ns
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, shown_name
 from splitbrain.experiments.results.harms.causes.conditions import Condition, Nodes
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.saturation import saturation_of
 from splitbrain.experiments.results.harms.causes.states import ServiceState, is_ever_impaired, states_of
-from splitbrain.experiments.results.harms.spans import covered_ns
-from splitbrain.experiments.results.store.harms import DELIVERY, TOO_FEW_REPLICAS, Cause, Outage, OutageKind
+from splitbrain.experiments.results.store.harms import TOO_FEW_REPLICAS, Cause, Outage, OutageKind
 
 # The time for which a cause held counts in full, except for these two.
 SATURATION_WEIGHT = 0.5  # a saturated server still answers, so an outage explains more

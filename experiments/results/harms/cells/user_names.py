@@ -6,7 +6,7 @@ A *place* is a region, such as `eu-west-1`, or one of its zones, such as `eu-wes
 from collections.abc import Collection, Sequence
 
 from splitbrain.cluster.models.latency import without_zone
-from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 EVERYONE = "all users"

@@ -5,7 +5,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from splitbrain.experiments.results.harms.evidence.evidence import Column, Evidence, Mask, RequestColumns
+from splitbrain.experiments.measure.users.columns import Column, Mask, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.store.harms import Harm
 
 

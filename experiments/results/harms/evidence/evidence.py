@@ -6,86 +6,24 @@ Neither depends on the calm run against which the run is measured, so both can b
 
 from bisect import bisect_right
 from collections.abc import Iterator
-from functools import cached_property, lru_cache
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 from msgspec import Struct
-from numpy.typing import NDArray
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column, Mask, RequestColumns, UserSet, workloads_among
+from splitbrain.experiments.measure.users.constants import DELIVERY, REFUSED
+from splitbrain.experiments.measure.users.outages import GroupOutage, outages_in
 from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.store.harms import (
-    DELIVERY,
-    NO_ROW,
-    Cause,
-    Exit,
-    FirstReply,
-    FirstStartLoss,
-    Harm,
-    Outage,
-)
-from splitbrain.experiments.results.store.lag import EXPLAINS
+from splitbrain.experiments.results.store.harms import NO_ROW, Cause, Exit, FirstReply, FirstStartLoss, Harm, Outage
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 if TYPE_CHECKING:
     from splitbrain.experiments.results.harms.evidence.turns import RowTurns
 
-Column: TypeAlias = NDArray[np.int64]
-Indexes: TypeAlias = NDArray[np.intp]
-Mask: TypeAlias = NDArray[np.bool_]
-UserSet: TypeAlias = frozenset[int]  # indexes into `Facts.users`
-
-REFUSED = "refused: "  # how the error of a refusal begins
 SLACK_NS = 100_000_000  # a harm may seem to begin before its step: requests are in flight, and clocks differ
-
-
-class RequestColumns(NamedTuple):
-    """The requests of all users as columns, in the order in which they were due.
-
-    Each index stands for one request. In a very long run it stands for several alike, as in `Requests`.
-    """
-
-    users: Column  # an index into `Facts.users`
-    due_ns: Column
-    ended_ns: Column
-    sizes: Column  # how many requests the index stands for
-    answered: Column  # how many of them got an answer
-    late: Column  # how many got it only after the workload's `late_margin`
-    stale: Column  # how many got a stale answer
-    errors: Column  # an index into `Facts.errors`
-    causes: Column  # an index into `Facts.causes`
-    lag_ns: Column  # how much of the wait the machine's lag can explain; 0 except on Ray
-
-    @property
-    def waits_ns(self) -> Column:
-        return self.ended_ns - self.due_ns
-
-    @property
-    def is_mostly_lag(self) -> Mask:
-        """The requests of whose wait the machine's lag can explain at least the share `EXPLAINS`."""
-        return np.asarray((self.lag_ns > 0) & (self.lag_ns >= EXPLAINS * self.waits_ns))
-
-    def where(self, chosen: slice | NDArray[np.bool_] | Indexes) -> RequestColumns:
-        """The requests that a slice, a mask or some indexes choose."""
-        return RequestColumns._make(column[chosen] for column in self)
-
-    def due_in(self, span: Span) -> RequestColumns:
-        return self.where(slice(*self.due_ns.searchsorted(span)))
-
-    def of(self, users: UserSet, span: Span | None = None) -> Indexes:
-        """The indexes of some users' requests: of all, or of those that were due in a span."""
-        first, stop = self.due_ns.searchsorted(span) if span else (0, len(self.users))
-        is_chosen = _mask_of(users).take(self.users[first:stop], mode="clip")
-        return is_chosen.nonzero()[0] + int(first)
-
-
-@lru_cache(maxsize=1024)  # the same few sets are asked for many times
-def _mask_of(users: UserSet) -> Mask:
-    """For each group's index, whether it is among `users`. The last entry is false, and stands for all later groups."""
-    is_chosen = np.zeros(max(users) + 2, bool)
-    is_chosen[list(users)] = True
-    return is_chosen
 
 
 class Planned(NamedTuple):
@@ -138,10 +76,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
 
     def workloads(self) -> Iterator[UserSet]:
         """The users of each workload. Its deliveries count as a workload of their own, since no client sends them."""
-        by_workload: dict[tuple[str, bool], list[int]] = {}
-        for index, group in enumerate(self.users):
-            by_workload.setdefault((group.workload, group.function == DELIVERY), []).append(index)
-        return map(frozenset, by_workload.values())
+        return workloads_among(self.users)
 
     def workload_of(self, users: UserSet) -> UserSet:
         """All users of the workload to which these users belong."""
@@ -202,6 +137,12 @@ class Evidence(NamedTuple):
         sending = set(np.unique(self.requests.users[self.requests.due_ns >= self.facts.span.begin_ns]).tolist())
         groups = enumerate(self.facts.users)
         return [index for index, group in groups if index in sending or group.workload in self.facts.closed_loops]
+
+    def outages(self) -> list[GroupOutage]:
+        facts = self.facts
+        return outages_in(
+            self.requests, facts.users, span=facts.span, step_ns=facts.step_ns, closed_loops=facts.closed_loops
+        )
 
     def refusals(self) -> Column:
         """At each index, how many requests a service answered with a refusal. A failed compare is no refusal."""

@@ -11,7 +11,8 @@ import msgspec
 import numpy as np
 
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, RequestColumns
+from splitbrain.experiments.measure.users.columns import RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.store.folder import EVIDENCE
 
 VERSION = 6  # a file of another version is ignored

@@ -17,26 +17,21 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.measure.checkers.final_reads import final_reads_differ
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.measure.metrics.downtime import table_of
+from splitbrain.experiments.measure.metrics.user_table import table_of, with_deliveries
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column, RequestColumns, in_columns
+from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import FAILED, Group, Requests
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan, fault_label, numbered
 from splitbrain.experiments.results.harms.causes.calls import overwriting_workloads
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.states import is_ever_impaired
-from splitbrain.experiments.results.harms.evidence.evidence import (
-    SLACK_NS,
-    Evidence,
-    Facts,
-    Mask,
-    Planned,
-    RequestColumns,
-)
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Facts, Planned
 from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
-from splitbrain.experiments.results.store.harms import DELIVERY, LOAD_CHANGE, SENDS, Cause, Outage
+from splitbrain.experiments.results.store.harms import LOAD_CHANGE, Cause, Outage
 from splitbrain.experiments.results.store.summary import NEVER_SENT
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -51,9 +46,8 @@ def evidence_of(
     final reads prove them. Deliveries, replies, exits and lag are taken from the whole too.
     """
     before_wait = before_final_wait(recording)
-    overwriting = overwriting_workloads(plan, before_wait)
-    table = _table_of(before_wait, overwriting)
-    requests_by_group = {**table.requests, **_deliveries(recording, table)}
+    table = table_of(before_wait)
+    requests_by_group = with_deliveries(table, recording)
     outages = outages_of(plan, before_wait)
     causes_by_group: Mapping[Group, Sequence[Cause | None]] = {}
     if outages or _may_have_other_causes(plan, before_wait):
@@ -65,30 +59,12 @@ def evidence_of(
         facts,
         outages=outages,
         losses=losses_of(plan, recording, metrics, verdicts, row_at=facts.row_at if facts.faults else None),
-        keeps_last_write=bool(overwriting),
+        keeps_last_write=bool(overwriting_workloads(plan, before_wait)),
         checks_losses=checks_losses(plan, recording),
-        has_whole_table=_is_kept_whole(table) and not overwriting,
+        has_whole_table=_is_kept_whole(table),
     )
     evidence = _with_optional_facts(Evidence(facts, requests), plan, recording, metrics)
     return Evidence(_with_outages_by_step(evidence.facts), evidence.requests)
-
-
-def _table_of(recording: Recording, overwriting: Sequence[str]) -> Table:
-    """The table of users. The workloads in `overwriting` use a store that keeps only the last write."""
-    if not overwriting:
-        return table_of(recording)
-    from splitbrain.experiments.results.harms.losses import last_write_wins  # lazy: few runs have siblings
-
-    return last_write_wins.table_by_last_writes(recording, overwriting)
-
-
-def _deliveries(recording: Recording, table: Table) -> Mapping[Group, Requests]:
-    """A request for each acknowledged message. It is answered when a consumer gets the message."""
-    if not table.requests or SENDS.keys().isdisjoint(recording.models.values()):
-        return {}
-    from splitbrain.experiments.results.harms.evidence.deliveries import deliveries_in  # lazy: few runs have messages
-
-    return deliveries_in(recording) or {}
 
 
 def _may_have_other_causes(plan: Plan, recording: Recording) -> bool:
@@ -150,33 +126,16 @@ def _request_columns(
     """The requests of all groups in one table, and the errors and the causes to which its indexes refer."""
     error_indexes: dict[str, int] = {"": 0}
     cause_indexes: dict[Cause | None, int] = {None: 0}
-    tables = [np.zeros((len(RequestColumns._fields), 0), np.int64)]  # so that a run without requests has empty columns
-    for group_index, (group, requests) in enumerate(requests_by_group.items()):
-        count = len(requests.sizes)
-        errors = _errors(requests).tolist()
-        causes = causes_by_group.get(group, [None] * count)
-        answered = requests.sizes * requests.answered
-        columns = RequestColumns(
-            users=np.full(count, group_index),
-            due_ns=requests.due_ns,
-            ended_ns=requests.ended_ns,
-            sizes=requests.sizes.astype(np.int64),
-            answered=answered.astype(np.int64),
-            late=np.where(requests.served, 0, answered),
-            stale=requests.stale.astype(np.int64),
-            errors=np.array([error_indexes.setdefault(error, len(error_indexes)) for error in errors]),
-            causes=np.array([cause_indexes.setdefault(cause, len(cause_indexes)) for cause in causes]),
-            lag_ns=np.zeros(count, np.int64),
-        )
-        tables.append(np.array(columns, np.int64)[:, _is_awaited(requests)])
-    unordered = RequestColumns._make(np.concatenate(tables, axis=1))
-    in_order = unordered.where(np.argsort(unordered.due_ns, kind="stable"))
-    return in_order, tuple(error_indexes), tuple(cause_indexes)
+    errors, causes = {}, {}
+    for group, requests in requests_by_group.items():
+        errors[group] = _numbered(_errors(requests).tolist(), error_indexes)
+        causes[group] = _numbered(causes_by_group.get(group, [None] * len(requests.sizes)), cause_indexes)
+    return in_columns(requests_by_group, errors, causes), tuple(error_indexes), tuple(cause_indexes)
 
 
-def _is_awaited(requests: Requests) -> Mask:
-    """False for the requests that count as served without an answer: nobody waited for those, so they show nothing."""
-    return requests.answered | ~requests.served
+def _numbered[T](values: Iterable[T], indexes: dict[T, int]) -> Column:
+    """The index of each value. A new value is added to `indexes`."""
+    return np.array([indexes.setdefault(value, len(indexes)) for value in values], np.int64)
 
 
 def _faults_and_load_changes(recording: Recording, table: Table) -> tuple[FaultSpan, ...]:
@@ -207,7 +166,7 @@ def _with_replies_and_exits(facts: Facts, plan: Plan, recording: Recording) -> F
 
 def _is_kept_whole(table: Table) -> bool:
     """Whether the evidence has all requests and faults of a table of users, so that the table can be made again."""
-    has_all_requests = all(_is_awaited(requests).all() for requests in table.requests.values())
+    has_all_requests = all(requests.is_awaited.all() for requests in table.requests.values())
     has_all_faults = all(fault.span.begin_ns < table.span.end_ns for fault in table.faults)
     # What a user has named like a change of load, or like deliveries, could not be told from those.
     has_reserved_step = any(fault.step == LOAD_CHANGE for fault in table.faults)

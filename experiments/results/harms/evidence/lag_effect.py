@@ -14,9 +14,10 @@ import numpy as np
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, RequestColumns
-from splitbrain.experiments.results.harms.spans import length_ns, union
-from splitbrain.experiments.results.store.harms import DELIVERY
+from splitbrain.experiments.measure.users.columns import RequestColumns
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.spans import length_ns, union
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.store.lag import HOST_LAG
 
 LATENCY_QUANTILES = {

@@ -21,10 +21,11 @@ from splitbrain.experiments.measure.metrics.phases import phases_in
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import Column, RequestColumns
+from splitbrain.experiments.measure.users.spans import covered_ns, union, without
 from splitbrain.experiments.results.harms.causes.states import ServiceState, states_of
-from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Column, Evidence, RequestColumns
+from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence
 from splitbrain.experiments.results.harms.evidence.lag_effect import lag_factors, lag_margin_ns, nears_timeout
-from splitbrain.experiments.results.harms.spans import covered_ns, union, without
 from splitbrain.experiments.results.store.harms import Outage
 from splitbrain.experiments.results.store.lag import WAKE_UPS
 

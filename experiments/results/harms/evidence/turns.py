@@ -18,9 +18,9 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.spans import union
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Planned
-from splitbrain.experiments.results.harms.spans import union
 from splitbrain.experiments.results.store.harms import MOST_STEP_ROWS, NO_ROW, InjectedStep, StepRow
 
 TOGETHER_NS = 10_000_000  # faults that begin within this time are one batch

@@ -93,7 +93,7 @@ def _of_siblings(judged: JudgedRun) -> Iterator[Missing]:
     if not does_last_read_lack_any and not final_reads_differ(recording):
         return
     from splitbrain.experiments.measure.checkers.final_state.missed_replicas import servers_without_overlap
-    from splitbrain.experiments.results.harms.losses.last_write_wins import WriteOrder
+    from splitbrain.experiments.measure.metrics.last_write_wins import WriteOrder
 
     def newer_than_result(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         written_ns = WriteOrder(writes, recording.clock_bound_ns).written_ns(read)

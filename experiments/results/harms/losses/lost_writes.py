@@ -25,10 +25,10 @@ from splitbrain.experiments.measure.checkers.linearizable.models.key_value impor
 from splitbrain.experiments.measure.checkers.table import CHECKERS
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics.consumers import progress
-from splitbrain.experiments.measure.metrics.downtime import table_of
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.reading import counts_all_losses
 from splitbrain.experiments.measure.metrics.sample import NoValue
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import final_reads
 from splitbrain.experiments.measure.recording.long_history import LongHistory

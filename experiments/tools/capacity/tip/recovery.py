@@ -7,7 +7,7 @@ from math import sqrt
 import msgspec
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.metrics.downtime import table_with
+from splitbrain.experiments.measure.metrics.user_table import table_with
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span

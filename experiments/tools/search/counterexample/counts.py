@@ -4,16 +4,16 @@ from collections.abc import Iterator, Mapping
 from math import sqrt
 from typing import Literal, NamedTuple
 
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.cells.words import FEW, whom
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.harms.spans import length_ns
 from splitbrain.experiments.results.impact.slow_limits import Limits, is_slow
 from splitbrain.experiments.results.periods.latencies import slow_from_ns
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import CountedRun
 from splitbrain.experiments.results.periods.usual import UsualWait
-from splitbrain.experiments.results.store.harms import DELIVERY
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.final_state import CAME_BACK, came_back

@@ -4,8 +4,8 @@ import pytest
 from support.histories.timelines import EU, every_100_ms, fail, fault, info, metrics_of, ok, recording, unsent
 
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.measure.metrics.downtime import table_of
 from splitbrain.experiments.measure.metrics.phases import phases_in
+from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording.span import Span
 
 CRASHES = [fault("crash", 3_000, 4_000), fault("crash", 4_500, 5_200)]

@@ -11,7 +11,7 @@ An outage is measured by the answers of all users who share it, since one group'
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache, cached_property, partial
 from itertools import groupby, pairwise, product
 from typing import NamedTuple
@@ -20,19 +20,22 @@ import numpy as np
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import (
+from splitbrain.experiments.measure.users.columns import (
     Column,
-    Evidence,
-    Facts,
     Indexes,
     Mask,
     RequestColumns,
+    Users,
     UserSet,
+    workloads_among,
 )
-from splitbrain.experiments.results.harms.spans import clipped, length_ns, union, without
+from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.requests import Group
+from splitbrain.experiments.measure.users.spans import clipped, length_ns, union, without
 
 LEAST_NS, LEAST_REQUESTS = 100 * MS, 5  # an outage lasts so long, and so many mean intervals between requests
 LONG_NS, LONG_REQUESTS = SECOND, 20  # a long pause; only a part of an open loop needs so many requests
+LEAST_OF_ALL_USERS = 2  # so many requests are enough for an outage of all users of an open loop
 HELD_SHARE = 1 / 3  # of a pause's length
 SIDE_REQUESTS = 200  # so many requests are read on each side of a pause
 NEIGHBOURS = 20  # the nearest of them show the latency there
@@ -45,7 +48,7 @@ ALIKE = 0.5  # two outages may be one if they share so much of the longer one's 
 class GroupOutage(NamedTuple):
     """A time in which a group got no answer."""
 
-    group: int  # an index into `Facts.users`
+    group: int  # an index into the run's users
     span: Span
 
 
@@ -54,20 +57,38 @@ class _Outage(NamedTuple):
     span: Span
 
 
-def outages_of(evidence: Evidence) -> list[GroupOutage]:
-    """The outages in the measured time, by group and then in order of time."""
-    spans_by_group: dict[int, list[Span]] = {group: [] for group in range(len(evidence.facts.users))}
-    arrivals_of = cache(partial(_Arrivals, evidence))
-    for workload in evidence.facts.workloads():
-        for users, span in _candidates(arrivals_of, _nameable_users(evidence.facts, workload)):
-            if arrivals_of(users).adds_to(span, spans_by_group):
-                for group in users:
-                    spans_by_group[group].append(span)
-    return [
-        GroupOutage(group, span)
-        for group, spans in spans_by_group.items()
-        for span in _bridged(arrivals_of(frozenset([group])), spans)
-    ]
+class _Workload(NamedTuple):
+    """One workload of a run."""
+
+    groups: dict[int, Group]  # by their indexes in `requests`
+    requests: RequestColumns  # of all workloads
+    span: Span  # the measured time
+    step_ns: int  # the resolution of due times
+    is_closed_loop: bool
+
+
+def outages_in(
+    requests: RequestColumns, users: Users, *, span: Span, step_ns: int, closed_loops: Collection[str]
+) -> list[GroupOutage]:
+    """The outages in the measured time, which is `span`: by group, and then in order of time."""
+    outages: list[GroupOutage] = []
+    for indexes in workloads_among(users):
+        groups = {index: Group(*users[index]) for index in sorted(indexes)}
+        is_closed_loop = all(group.workload in closed_loops and group.function != DELIVERY for group in groups.values())
+        outages += _of_workload(_Workload(groups, requests, span, step_ns, is_closed_loop))
+    return sorted(outages)
+
+
+def _of_workload(workload: _Workload) -> Iterator[GroupOutage]:
+    spans_by_group: dict[int, list[Span]] = {group: [] for group in workload.groups}
+    arrivals_of = cache(partial(_Arrivals, workload))
+    for users, span in _candidates(arrivals_of, _nameable_users(workload.groups)):
+        if arrivals_of(users).adds_to(span, spans_by_group):
+            for group in users:
+                spans_by_group[group].append(span)
+    for group, spans in spans_by_group.items():
+        for span in _bridged(arrivals_of(frozenset([group])), spans):
+            yield GroupOutage(group, span)
 
 
 def _candidates(arrivals_of: Callable[[UserSet], _Arrivals], nameable: Sequence[UserSet]) -> Iterator[_Outage]:
@@ -91,10 +112,11 @@ def _bridged(arrivals: _Arrivals, outages: Sequence[Span]) -> list[Span]:
     return union([*outages, *filter(arrivals.is_unanswered, between)])
 
 
-def _nameable_users(facts: Facts, workload: UserSet) -> list[UserSet]:
+def _nameable_users(groups: Mapping[int, Group]) -> list[UserSet]:
     """A workload, and each of its regions, functions and groups."""
-    regions = _split(workload, lambda group: facts.users[group].region)
-    functions = _split(workload, lambda group: facts.users[group].function)
+    workload = frozenset(groups)
+    regions = _split(workload, lambda group: groups[group].region)
+    functions = _split(workload, lambda group: groups[group].function)
     parts = (region & function for region, function in product([workload, *regions], [workload, *functions]))
     return list(dict.fromkeys(filter(None, parts)))
 
@@ -118,20 +140,25 @@ def _users_together(outages: list[_Outage]) -> Iterable[UserSet]:
 class _Arrivals:
     """The requests of some users of one workload, and the pauses between their answers."""
 
-    def __init__(self, evidence: Evidence, users: UserSet) -> None:
+    def __init__(self, workload: _Workload, users: UserSet) -> None:
         self._users = users
-        self._facts = evidence.facts
-        self._is_closed_loop = evidence.facts.is_closed(users)
-        self._is_whole_workload = users in evidence.facts.workloads()
-        self._requests = evidence.requests.where(evidence.requests.of(users))
-        self._interval_ns = evidence.facts.span.end_ns / max(1, float(self._requests.sizes.sum()))
+        self._workload = workload
+        self._is_closed_loop = workload.is_closed_loop
+        self._is_whole_workload = users == workload.groups.keys()
+        self._requests = workload.requests.where(workload.requests.of(users))
+        self._interval_ns = workload.span.end_ns / max(1, float(self._requests.sizes.sum()))
         self._all_ended_ns = np.maximum.accumulate(self._requests.ended_ns)  # of each request and all before it
 
     @cached_property
     def _has_all_functions(self) -> bool:
-        regions = {self._facts.users[group].region for group in self._users}
-        others = self._facts.workload_of(self._users) - self._users
-        return all(self._facts.users[group].region not in regions for group in others)
+        groups = self._workload.groups
+        regions = {groups[index].region for index in self._users}
+        return all(groups[index].region not in regions for index in groups.keys() - self._users)
+
+    @property
+    def _least_requests(self) -> int:
+        """At a low rate, even a long outage holds up few requests."""
+        return LEAST_OF_ALL_USERS if self._is_whole_workload and not self._is_closed_loop else LEAST_REQUESTS
 
     @cached_property
     def outages(self) -> list[Span]:
@@ -169,11 +196,11 @@ class _Arrivals:
 
     def _pauses(self) -> Iterator[Span]:
         """Those that are long enough for an outage."""
-        requests, measured = self._requests, self._facts.span
-        least_ns = max(LEAST_NS, LEAST_REQUESTS * self._interval_ns)
+        requests, measured = self._requests, self._workload.span
+        least_ns = max(LEAST_NS, self._least_requests * self._interval_ns)
         # In a very long run, the answers that share an index arrive at any time within `step_ns`.
         arrivals_ns = np.sort(requests.ended_ns[requests.answered > 0])
-        begins_ns = np.r_[0, arrivals_ns + self._facts.step_ns].clip(*measured)
+        begins_ns = np.r_[0, arrivals_ns + self._workload.step_ns].clip(*measured)
         ends_ns = np.r_[arrivals_ns, measured.end_ns].clip(*measured)
         for index in np.flatnonzero(ends_ns - begins_ns >= least_ns):
             gap = Span(int(begins_ns[index]), int(ends_ns[index]))
@@ -208,7 +235,9 @@ class _Arrivals:
         if self._is_closed_loop:
             needs_no_test = pause_ns >= LONG_NS and not has_slow_side
         elif inside.sizes.sum() < LEAST_REQUESTS:
-            return False
+            if _count_held(inside, pause_ns) < self._least_requests:
+                return False
+            needs_no_test = False
         else:
             needs_no_test = pause_ns >= LONG_NS and (
                 self._is_whole_workload or int(inside.sizes.sum()) >= LONG_REQUESTS

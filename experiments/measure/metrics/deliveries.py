@@ -24,8 +24,8 @@ from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.long_history import of_functions
 from splitbrain.experiments.measure.recording.services import of_workloads
+from splitbrain.experiments.measure.users.constants import DELIVERY, SENDS
 from splitbrain.experiments.measure.users.requests import OK, UNKNOWN, Group, Requests
-from splitbrain.experiments.results.store.harms import DELIVERY, SENDS
 
 NEVER_DELIVERED = "never delivered"
 WAITS_PER_DOUBLING = 16  # in a very long run, the waits at one index are within 5%

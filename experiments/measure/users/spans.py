@@ -37,7 +37,7 @@ def without(span: Span, others: Iterable[Span]) -> list[Span]:
     begin_ns, end_ns = span
     covered = union(other for other in others if other.begin_ns < end_ns and begin_ns < other.end_ns)
     edges_ns = [begin_ns, *(at_ns for other in covered for at_ns in other), end_ns]
-    return [part for part in map(Span, edges_ns[::2], edges_ns[1::2]) if part.begin_ns < part.end_ns]
+    return [part for part in map(Span, edges_ns[::2], edges_ns[1::2], strict=True) if part.begin_ns < part.end_ns]
 
 
 def covers(spans: Sequence[Span] | Times, times_ns: Times) -> NDArray[np.bool_]:

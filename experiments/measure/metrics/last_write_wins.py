@@ -1,23 +1,23 @@
 """Judges the workload `siblings` by the rule of a store that keeps only the last write of a key.
 
-There a put also replaces values that its client had not seen. Metrics count those as lost, and later reads as stale.
-Here a read is stale only if it misses a later write. If a put of `a` ends before a put of `b` begins, a read after both
+There a put also replaces values that its client had not seen. So a read that lacks one is not yet stale.
+A read is stale only if it misses a later write. If a put of `a` ends before a put of `b` begins, a read after both
 is stale if it returns `a`, but not if it returns only `b`. If the two puts overlap, it may return either.
 """
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
+from collections.abc import Iterable, Iterator
 from itertools import accumulate
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.final_state.replacements import shown_by, value_of
-from splitbrain.experiments.measure.metrics.downtime import stale_arrivals, table_with
+from splitbrain.experiments.measure.checkers.final_state.write_anomalies import Finding
+from splitbrain.experiments.measure.metrics.replication import with_siblings
+from splitbrain.experiments.measure.metrics.stores import reached_from
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS, by_key
-from splitbrain.experiments.measure.recording.services import of_workloads
-from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.measure.recording.services import sent_by
 
 _BEFORE_RUN_NS = -1  # earlier than any operation
 
@@ -56,21 +56,21 @@ class WriteOrder:
         return self._latest_begins_ns[puts_ended] > self.written_ns(read)
 
 
-def table_by_last_writes(recording: Recording, workloads: Sequence[str]) -> Table:
-    """The table of users, in which these workloads' reads of the last write are not stale."""
-    return table_with(recording, stale_arrivals(recording, partial(_still_stale, recording, workloads)))
-
-
-def _still_stale(recording: Recording, workloads: Sequence[str], gets: Iterable[Operation]) -> Iterator[Operation]:
-    """The gets that lack a sibling, except those of these workloads that return the last write."""
+def still_stale(run: Recording, findings: Iterable[Finding]) -> Iterator[Finding]:
+    """The reads that lack a sibling, except those that return the last write of a store which keeps only that."""
+    stores = {name for name, service in run.known_of.items() if service.keeps_last_write}
+    callers = {service for service in run.topology.services if stores and stores & reached_from(run, service)}
+    clients = {
+        node for node in run.topology.clients if (run.topology.focus or run.topology.service_of(node)) in callers
+    }
     doubtful = defaultdict(list)
-    for get in gets:
-        if get.workload in workloads:
-            doubtful[get.key].append(get)
+    for finding in findings:
+        if finding.read.node in clients:
+            doubtful[finding.read.key].append(finding)
         else:
-            yield get
+            yield finding
     if not doubtful:
         return
-    for key, placed in by_key(of_workloads(recording.history, workloads)):
-        order = WriteOrder((operation for _, operation in placed), recording.clock_bound_ns)
-        yield from filter(order.is_stale, doubtful[key])
+    for key, placed in by_key(sent_by(with_siblings(run), clients)):
+        order = WriteOrder((operation for _, operation in placed), run.clock_bound_ns)
+        yield from (finding for finding in doubtful[key] if order.is_stale(finding.read))

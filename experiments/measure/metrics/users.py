@@ -1,0 +1,220 @@
+"""The metrics of what users got, such as availability, outages and stale reads. Screens show them for whole runs.
+
+Each takes the labels `region`, `op` and `workload` in any combination, and one phase.
+"""
+
+from collections.abc import Iterator
+from itertools import product
+from typing import TYPE_CHECKING
+
+from splitbrain.experiments.measure.checkers.checker import SIBLINGS
+from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.missed_writes import MODELS
+from splitbrain.experiments.measure.metrics.operations import IN_PHASES
+from splitbrain.experiments.measure.metrics.phases import measured_phases
+from splitbrain.experiments.measure.metrics.replicas import require_judged_reads
+from splitbrain.experiments.measure.metrics.sample import MS, Metric, Outcome, Sample
+from splitbrain.experiments.measure.metrics.user_table import table_of, with_deliveries
+from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait
+from splitbrain.experiments.measure.recording.span import Span, measured
+
+if TYPE_CHECKING:  # they import numpy
+    from splitbrain.experiments.measure.users.totals import Selection, Totals
+
+
+def totals_of(run: Recording) -> Totals:
+    """What a run's users got. `run` has its final phase, if there was one."""
+    from splitbrain.experiments.measure.users.totals import Totals  # lazy: it imports numpy
+
+    table = table_of(before_final_wait(run))
+    return Totals(table, with_deliveries(table, run))
+
+
+def by_users(run: Recording, totals: Totals, metrics: list[Metric]) -> dict[str, Outcome]:
+    """Some of `OF_USERS` for each combination of labels that has users. A service's view has no phases."""
+    service = run.topology.focus if run.whole else None
+    phases = [((label,), span) for label, span in measured_phases(run).items() if not service]
+    outcomes = {}
+    for region, workload, function in _selections(totals, is_of_service=service is not None):
+        _, labels = MetricName("").with_labels(region=region, op=function, workload=workload, service=service)
+        for phase, span in [((), None), *phases]:
+            sample = Sample(run, (), region=region, function=function, workload=workload, phase=span, totals=totals)
+            for metric in metrics:
+                outcomes[str(MetricName(metric.name, labels + phase))] = metric.outcome(sample)
+    return outcomes
+
+
+def _selections(totals: Totals, *, is_of_service: bool) -> Iterator[tuple[str | None, ...]]:
+    """The label `workload` is for a run with several workloads, and for the callers of a service."""
+    by_workload = is_of_service or len({group.workload for group in totals.groups}) > 1
+    selections: list[tuple[str | None, ...]] = []
+    for region, workload, function in totals.table.groups():
+        selections += product((None, region), (None, workload if by_workload else None), (None, function or None))
+    return iter(dict.fromkeys(selections))
+
+
+def _totals(sample: Sample) -> Totals:
+    if sample.totals is None:
+        sample.totals = totals_of(sample.recording)
+    return sample.totals
+
+
+def _users(sample: Sample) -> Selection:
+    from splitbrain.experiments.measure.users.totals import Selection  # lazy: it imports numpy
+
+    return Selection(sample.region, sample.workload, sample.function)
+
+
+def _span(sample: Sample) -> Span:
+    return sample.phase or measured(sample.recording)
+
+
+def _availability(sample: Sample) -> float | None:
+    """A closed loop sends nothing while it waits, so the share of its requests would hide an outage."""
+    totals, users = _totals(sample), _users(sample)
+    groups = totals.table.groups(*users)
+    of_open_loops = [group for group in groups if group.workload not in totals.table.closed_loops]
+    if len(of_open_loops) == len(groups):
+        due = sample.counted.total + len(sample.unsent)
+        return sample.counted.answered / due if due else None
+    counts = totals.counts(of_open_loops, _span(sample))
+    shares = [totals.time_served(users, _span(sample)), counts.answered / counts.due if counts.due else None]
+    return min((share for share in shares if share is not None), default=None)
+
+
+def _refused_share(sample: Sample) -> float | None:
+    totals = _totals(sample)
+    counts = totals.counts(totals.table.groups(*_users(sample)), _span(sample))
+    return counts.refused / counts.due if counts.due else None
+
+
+def _stale_reads_share(sample: Sample) -> float | None:
+    totals, users, models = _totals(sample), _users(sample), sample.recording.models
+    if sample.phase is None and not any(users):  # with labels, it is measured only if it has a value without any
+        require_judged_reads(sample)
+    reading = (group for group in totals.table.groups(*users) if group.function in READS)
+    counts = totals.counts([group for group in reading if models.get(group.workload) in STALE.models], _span(sample))
+    return counts.stale / counts.ok if counts.ok else None
+
+
+def _outages(sample: Sample) -> list[list[Span]]:
+    return _totals(sample).outages(_users(sample), _span(sample))
+
+
+def _longest_outage_ms(sample: Sample) -> float | None:
+    by_group = [max((outage.length_ns for outage in outages), default=0) / MS for outages in _outages(sample)]
+    return max(by_group, default=None)
+
+
+def _no_answers_ms(sample: Sample) -> float | None:
+    by_group = [sum(outage.length_ns for outage in outages) / MS for outages in _outages(sample)]
+    return max(by_group, default=None)
+
+
+def _outage_is_bound(sample: Sample) -> int | None:
+    end_ns = measured(sample.recording).end_ns
+    return 1 if any(outage.end_ns >= end_ns for outages in _outages(sample) for outage in outages) else None
+
+
+def _downtime_ms(sample: Sample) -> float | None:
+    table = _totals(sample).table
+    return table.downtime_ms(table.groups(*_users(sample)), sample.phase)
+
+
+def _downtime_is_bound(sample: Sample) -> int | None:
+    table = _totals(sample).table
+    return 1 if table.is_lower_bound(table.groups(*_users(sample)), sample.phase) else None
+
+
+AVAILABILITY = Metric(
+    "availability",
+    "share",
+    "share of the operations due that were answered: before the client gave up, the application sent a "
+    "result or a refusal of its own, not with busy or a time-out inside the system. Clients without a `rate` send "
+    "nothing while they wait, so theirs is the share of the time in which they were served, as in `downtime_ms`. "
+    "With workloads of both kinds, it is the lower of the two shares",
+    _availability,
+    "higher",
+    0.005,
+    "absolute",
+    labels=IN_PHASES,
+    more="If a fault lasts to the end, where it is healed, a later reply counts only if it took at most twice as long "
+    "as the slowest earlier answer to the same client node and function, of those due since the last injection or in "
+    "the last second.",
+)
+LONGEST_OUTAGE = Metric(
+    "longest_outage_ms",
+    "ms",
+    "longest time in which a group of users got no answer, although requests were waiting. A group is a region, a "
+    "workload and a function. It is 0 if no group had an outage",
+    _longest_outage_ms,
+    "lower",
+    0.1,
+    labels=IN_PHASES,
+    more="These are the outages that screens show as `no answers`. An outage lasts at least 100 ms, and holds up at "
+    "least five requests; two are enough if it hits a whole workload. Slow answers and failures that "
+    "come at random are no outage.",
+)
+NO_ANSWERS = Metric(
+    "no_answers_ms",
+    "ms",
+    "total length of the outages of `longest_outage_ms`, for the group of users that had the most",
+    _no_answers_ms,
+    "lower",
+    0.1,
+    labels=IN_PHASES,
+)
+OUTAGE_IS_BOUND = Metric(
+    "outage_is_bound",
+    "count",
+    "1 if `longest_outage_ms` and `no_answers_ms` are only lower bounds, because an outage lasted to the end; "
+    "else no value",
+    _outage_is_bound,
+    labels=IN_PHASES,
+)
+REFUSED_SHARE = Metric(
+    "refused_share",
+    "share",
+    "share of the operations due that a service answered with a refusal of its own",
+    _refused_share,
+    "lower",
+    0.005,
+    "absolute",
+    labels=IN_PHASES,
+)
+STALE = Metric(
+    "stale_reads_share",
+    "share",
+    "share of the successful reads after the warm-up that miss a write which was acknowledged before they began. "
+    "A read misses a write if it returns a value whose write had ended before that one began, or a set, list or "
+    "siblings with neither its value nor one that replaced it. If a store keeps only the last write, a read that "
+    "returns that write misses nothing",
+    _stale_reads_share,
+    "lower",
+    0.001,
+    "absolute",
+    labels=IN_PHASES,
+    models=(*MODELS, *SIBLINGS),
+)
+DOWNTIME = Metric(
+    "downtime_ms",
+    "ms",
+    "share of the requests that were not served, times the time, for the worst group of users: a region, a workload "
+    "and a function. A request is not served if it gets no answer, or takes its workload's `late_margin` longer than "
+    "its group's median at the start of the run",
+    _downtime_ms,
+    "lower",
+    0.1,
+    labels=IN_PHASES,
+)
+IS_BOUND = Metric(
+    "downtime_is_bound",
+    "count",
+    "1 if `downtime_ms` is only a lower bound, because some of its users were still down at the end; else no value",
+    _downtime_is_bound,
+    labels=IN_PHASES,
+)
+OF_USERS = (LONGEST_OUTAGE, NO_ANSWERS, OUTAGE_IS_BOUND, REFUSED_SHARE, STALE, DOWNTIME, IS_BOUND)
+"""The metrics that need only the table of users. `AVAILABILITY` also counts the history, which is exact in any run."""

@@ -1,0 +1,99 @@
+"""The numbers of any users in any span of a run, from which the metrics of users take their values."""
+
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import replace
+from functools import cache, cached_property
+from typing import NamedTuple
+
+import numpy as np
+
+from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.columns import in_columns
+from splitbrain.experiments.measure.users.constants import REFUSED
+from splitbrain.experiments.measure.users.outages import outages_in
+from splitbrain.experiments.measure.users.requests import OK, Group, Requests
+from splitbrain.experiments.measure.users.spans import clipped
+from splitbrain.experiments.measure.users.table import Table
+
+
+class Selection(NamedTuple):
+    """The users that the labels of a metric select. None selects all."""
+
+    region: str | None = None
+    workload: str | None = None
+    function: str | None = None
+
+    def has(self, group: Group) -> bool:
+        return all(wanted in (None, name) for wanted, name in zip(self, group, strict=True))
+
+
+class Counts(NamedTuple):
+    """Requests that were due in a span."""
+
+    due: int = 0
+    answered: int = 0
+    refused: int = 0  # of the answered ones
+    ok: int = 0  # likewise
+    stale: int = 0  # of those that were ok
+
+
+class Totals:
+    """The requests and the outages of one run."""
+
+    def __init__(self, table: Table, with_deliveries: Mapping[Group, Requests]) -> None:
+        self.table = table
+        self.groups = tuple(with_deliveries)
+        self._requests = with_deliveries
+        self._of_function: Callable[[str | None], Table] = cache(self._table_of_function)
+
+    def counts(self, groups: Collection[Group], span: Span) -> Counts:
+        total = np.zeros(len(Counts._fields), np.int64)
+        for group in groups:
+            first, stop = self.table.requests[group].due_ns.searchsorted(span)
+            total += self._counts_so_far[group][stop] - self._counts_so_far[group][first]
+        return Counts(*total.tolist())
+
+    def time_served(self, users: Selection, span: Span) -> float | None:
+        """The share of the time in which the closed loops among some users were served; None if they had finished."""
+        table = self._of_function(users.function)
+        closed = [group for group in table.groups(*users) if group.workload in table.closed_loops]
+        return table.served_time(closed, [span])
+
+    def outages(self, users: Selection, span: Span) -> list[list[Span]]:
+        """For each group among some users, the parts of its outages that lie in a span."""
+        return [
+            [clipped(outage, span) for outage in outages if span.cut(*outage)]
+            for group, outages in self._outages.items()
+            if users.has(group)
+        ]
+
+    @cached_property
+    def _counts_so_far(self) -> dict[Group, np.ndarray]:
+        """For each group, a row of `Counts` before each of its requests, and one after the last."""
+        counts = {}
+        for group, requests in self.table.requests.items():
+            refusals = [error for error in set(requests.errors.tolist()) if error.startswith(REFUSED)]
+            is_refused = np.isin(requests.errors, refusals) & requests.answered
+            is_ok, sizes = requests.outcomes == OK, requests.sizes
+            columns = sizes, sizes * requests.answered, sizes * is_refused, sizes * is_ok, requests.stale * is_ok
+            counts[group] = np.vstack([Counts(), np.column_stack(columns).cumsum(axis=0)])
+        return counts
+
+    @cached_property
+    def _outages(self) -> dict[Group, list[Span]]:
+        table = self.table
+        requests = in_columns(self._requests)
+        found = outages_in(
+            requests, self.groups, span=table.span, step_ns=table.step_ns, closed_loops=table.closed_loops
+        )
+        by_group: dict[Group, list[Span]] = {group: [] for group in self.groups}
+        for index, span in found:
+            by_group[self.groups[index]].append(span)
+        return by_group
+
+    def _table_of_function(self, function: str | None) -> Table:
+        """The table pools all functions of a closed loop. So one function is judged by a table that has no others."""
+        if function is None:
+            return self.table
+        requests = {group: self.table.requests[group] for group in self.table.groups(function=function)}
+        return replace(self.table, requests=requests)
