@@ -93,7 +93,10 @@ SELECT own.run, own.begin_ns AS start_ns, NOT bool_or(later.is_seen) AS is_bound
                 arg_max(least(later.at_ns, later.until_ns), (later.begin_ns, later.phase))) AS back_ns
 FROM shown own JOIN shown later ON own.run = later.run AND later.begin_ns >= own.begin_ns GROUP BY ALL
 
--- availability: a row for each run and phase
+-- failed: a row for each run and phase
+SELECT run, phase, count(*) FILTER (NOT answered) AS failed FROM phases LEFT JOIN due USING (run, phase) GROUP BY ALL
+
+-- availability: a row for each run and phase; only for clients with a rate
 SELECT run, phase, avg(answered::INT) AS availability FROM due GROUP BY ALL
 
 -- latency_p50_ms: a row for each run and phase

@@ -83,7 +83,7 @@ def merged(parts: Sequence[Requests]) -> Requests:
 
 def closed_loops_of(run: Recording) -> frozenset[str]:
     """The workloads without a rate. If no workload has one, services too stop calling while they wait."""
-    if run.whole and run.closed_loops.issuperset(run.whole.models):
+    if run.whole and run.closed_loops and run.closed_loops.issuperset(run.whole.models):
         return frozenset(run.models)
     return run.closed_loops
 

@@ -11,6 +11,7 @@ from support.histories.made import (
     MS,
     NEAR,
     OPERATIONS,
+    TOPOLOGY,
     UNSENT,
     WARM_UP_MS,
     fault,
@@ -31,6 +32,8 @@ from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
 from splitbrain.experiments.measure.recording import Unsent
 
 LONG_MS = 40
+INTERVAL_MS = 50
+GROUPS = list(product((3, 4), ("read", "write")))  # client nodes and functions
 TICKS = range(DURATION_MS)
 
 
@@ -59,13 +62,27 @@ def waiting_since(history: list[Operation]) -> list[int | None]:
     return found
 
 
-@given(OPERATIONS)
-@example([operation(200, 50, outcome="info"), operation(600, 5)])
-@example([operation(50, None, outcome="info")])  # it began in the warm-up, and nobody ever answered
-@example([operation(900, 500)])  # answered after clients had stopped to ask
-def test_the_longest_outage_is_the_longest_time_in_which_somebody_waited_in_vain(history: list[Operation]) -> None:
-    lasted = Counter(since for since in waiting_since(history)[WARM_UP_MS:] if since is not None)
-    assert figures(history)["longest_outage_ms"] == (max(lasted.values(), default=0) if history else None)
+@given(
+    st.sets(st.sampled_from(GROUPS), min_size=1),
+    st.integers(2_000, 5_000),
+    st.integers(1_500, 4_000),
+    st.randoms(use_true_random=True),
+)
+def test_the_longest_outage_is_the_time_in_which_the_users_that_it_hit_got_no_answer(hit, from_ms, for_ms, rng):
+    """Any groups have one outage, in which their requests fail or wait for its end."""
+    history = []
+    for node, function in GROUPS:
+        for due_ms in range(rng.randrange(INTERVAL_MS), 12_000, INTERVAL_MS):
+            left_ms = from_ms + for_ms - due_ms if (node, function) in hit and due_ms >= from_ms else 0
+            outcome = "info" if left_ms > 1_000 else "ok"
+            history.append(
+                operation(due_ms, min(max(2, left_ms), 1_000), node=node, function=function, outcome=outcome)
+            )
+    found = figures(history, duration_ns=12_000 * MS, end_ns=13_000 * MS)
+    assert found["longest_outage_ms"] == found["no_answers_ms"] == pytest.approx(for_ms, abs=INTERVAL_MS)
+    for node, function in GROUPS:
+        of_group = found[f"longest_outage_ms[region={TOPOLOGY.regions[node]},op={function}]"]
+        assert of_group == (pytest.approx(for_ms, abs=INTERVAL_MS) if (node, function) in hit else 0)
 
 
 @given(OPERATIONS, UNSENT)
@@ -135,6 +152,6 @@ def test_no_value_depends_on_where_batches_end(history, unsent, faults, data):
     run = recording(history, abandoned=unsent, faults=faults)
     whole, spans = SharedCounts(run).served(None, None), list(phases_in(run).values()) or [measured(run)]
     batches = InBatches(whole, cuts_ns)
-    assert (batches.oks_in(spans), batches.longest_in(spans)) == (whole.oks_in(spans), whole.longest_in(spans))
+    assert batches.oks_in(spans) == whole.oks_in(spans)
     assert batches.uptime_in(spans, run.duration_ns) == whole.uptime_in(spans, run.duration_ns)
     assert recoveries_of(run, batches) == recoveries(run)

@@ -26,9 +26,9 @@ def test_clients_that_wait_tell_the_outage_that_an_open_loop_sees() -> None:
         plan = plan_of({**OUTAGE, "workload": {"register": {"timeout": "100ms", **workload}}}, 1)
         found[loop] = measure(run_in_memory(plan, controller_of(plan)).recording)
     closed, open_ = found["closed"], found["open"]
-    assert closed["availability"] > 0.95
+    assert closed["failed"] < 0.05 * closed["operations"]
     share = pytest.approx(open_["availability"], abs=0.07)  # of some 500 arrivals at random, within three deviations
-    assert (closed["uptime"], open_["uptime"]) == (share, share)
+    assert (closed["availability"], closed["uptime"], open_["uptime"]) == (share, share, share)
 
 
 def test_a_run_that_was_stopped_tells_nothing_of_the_time_that_it_did_not_last() -> None:

@@ -4,7 +4,6 @@ import pytest
 from support.histories.timelines import EU, every_100_ms, fail, fault, info, metrics_of, ok, unsent
 
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.measure.metrics.reading import worst_outage
 
 OUTAGES = [(100, 900), (2_000, 2_300), (4_000, 4_700), (6_000, 6_100), (8_000, 8_400)]  # the first is in the warm-up
 
@@ -13,8 +12,42 @@ def test_the_longest_outage_lasts_from_a_due_time_to_the_next_answer():
     assert metrics_of(every_100_ms(*OUTAGES))["longest_outage_ms"] == 4_710 - 4_000
 
 
-def test_an_outage_begins_at_the_last_answer_if_an_operation_was_waiting_then():
-    assert metrics_of([info(2_000, 900), ok(2_100, 50), ok(3_000, 10)])["longest_outage_ms"] == 3_010 - 2_150
+def test_the_time_without_answers_adds_up_the_outages_of_one_group():
+    history = every_100_ms((2_000, 3_000), (6_000, 8_000)) + every_100_ms((3_000, 5_500), node=EU)
+    metrics = metrics_of(history, faults=[fault("crash", 6_500, 9_000)])
+    assert metrics["no_answers_ms"] == 1_010 + 2_010
+    assert metrics["longest_outage_ms"] == 2_510
+    assert metrics["no_answers_ms[region=us,during=crash]"] == 8_010 - 6_500
+    assert metrics["no_answers_ms[region=eu,during=crash]"] == 0
+
+
+def test_a_function_that_is_answered_does_not_hide_the_outage_of_another():
+    metrics = metrics_of(every_100_ms() + every_100_ms((3_000, 6_000), function="write"))
+    assert metrics["longest_outage_ms"] == 3_010
+    assert metrics["longest_outage_ms[op=read]"] == 0
+
+
+def test_two_requests_show_an_outage_at_a_low_rate():
+    history = [fail(due_ms, 900) if due_ms in (5_000, 6_000) else ok(due_ms, 10) for due_ms in range(0, 11_000, 1_000)]
+    assert metrics_of(history)["longest_outage_ms"] == 7_010 - 5_000
+
+
+def test_an_outage_that_lasts_to_the_end_is_a_lower_bound_for_its_users():
+    metrics = metrics_of(every_100_ms((9_000, 11_000)) + every_100_ms((2_000, 6_000), node=EU))
+    assert metrics["outage_is_bound"] == 1
+    assert metrics["outage_is_bound[region=eu]"] is None
+
+
+def test_the_availability_of_a_closed_loop_is_its_share_of_time():
+    history = [ok(1_000, 500), info(1_500, 6_000), *(ok(due_ms, 10) for due_ms in range(7_500, 11_000, 10))]
+    assert metrics_of(history, closed_loops=frozenset(["register"]))["availability"] == pytest.approx(0.4, abs=0.001)
+
+
+@pytest.mark.parametrize(("outage_ms", "lower"), [((2_000, 3_000), 0.4), ((2_000, 10_000), 0.2)])
+def test_with_both_kinds_of_loop_availability_is_the_lower_share(outage_ms, lower):
+    closed = [ok(1_000, 500, workload="jobs"), info(1_500, 6_000, workload="jobs"), ok(7_500, 3_500, workload="jobs")]
+    fields = {"closed_loops": frozenset(["jobs"]), "late_margins_ns": {"jobs": 4_000 * MS}}
+    assert metrics_of(every_100_ms(outage_ms) + closed, **fields)["availability"] == pytest.approx(lower, abs=0.001)
 
 
 def test_only_the_measured_part_of_an_outage_counts():
@@ -37,16 +70,14 @@ def test_a_second_without_an_answer_is_not_up_even_if_the_answer_comes(took_ms, 
 def test_an_unsent_operation_is_not_served():
     history = [ok(1_000, 10), ok(2_800, 10), ok(3_600, 10)]
     metrics = metrics_of(history, abandoned=[unsent(3_000)])
-    assert metrics["longest_outage_ms"] == 610
     assert metrics["uptime"] == 9_400 / 10_000
     assert metrics["downtime_ms"] == pytest.approx(3_300 - 2_900)  # the time that is nearer to it than to another
 
 
-def test_of_two_regions_an_outage_needs_both_uptime_is_the_mean_and_downtime_the_worst():
+def test_of_two_regions_uptime_is_the_mean_and_outage_and_downtime_are_the_worst():
     metrics = metrics_of(every_100_ms((2_000, 6_000)) + every_100_ms((5_500, 8_000), node=EU))
-    assert metrics["longest_outage_ms"] == 6_010 - 5_500
+    assert metrics["longest_outage_ms"] == 4_010
     assert metrics["longest_outage_ms[region=eu]"] == 2_510
-    assert worst_outage(metrics) == ("us", 4_010)
     assert metrics["uptime"] == pytest.approx(1 - (4_010 + 2_510) / 20_000)
     assert metrics["downtime_ms"] == pytest.approx(4_000)
     assert metrics["downtime_ms[region=eu]"] == pytest.approx(2_500)

@@ -27,7 +27,8 @@ def test_operations_count_if_they_are_due_after_the_warm_up():
     metrics = metrics_of(HISTORY, abandoned=UNSENT)
     assert metrics["operations"] == 10
     assert metrics["ok"] == 4
-    assert metrics["failed"] == 5
+    assert metrics["failed"] == 3 + 1 + 2  # with an error, without a reply, and never sent
+    assert metrics["refused_share"] == 1 / 12
     assert metrics["rejected"] == 3
     assert metrics["unknown_outcomes"] == 1
     assert metrics["unsent"] == 2

@@ -10,7 +10,16 @@ from splitbrain.experiments.measure.metrics import columns, measure, recoveries
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 
 RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
-COVERS = (*RECOVERIES, "uptime", "longest_outage_ms", "unrecovered", "recoveries_cut_short", "faults_injected")
+COVERS = (
+    *RECOVERIES,
+    "uptime",
+    "longest_outage_ms",
+    "no_answers_ms",
+    "outage_is_bound",
+    "unrecovered",
+    "recoveries_cut_short",
+    "faults_injected",
+)
 COVERS += ("downtime_ms", "downtime_is_bound")
 
 CLOSE_MS = 150  # several times the mean time between two operations of a region
@@ -41,8 +50,9 @@ def clock_jump(at_ms: int) -> dict[str, Any]:
 @pytest.mark.parametrize("at_ms", [2_500, 4_500, 6_600])
 def test_an_unrelated_fault_changes_nothing_about_the_outage_of_a_region(at_ms: int) -> None:
     found = measure(watched_run(document(PAUSE, clock_jump(at_ms)))[0])
-    assert found["longest_outage_ms[region=eu]"] == pytest.approx(2_000, abs=CLOSE_MS)
-    assert found["longest_outage_ms"] < 2 * CLOSE_MS, "the clients of us are answered all the time"
+    for name in ("longest_outage_ms", "longest_outage_ms[region=eu]", "no_answers_ms", "no_answers_ms[service=api]"):
+        assert found[name] == pytest.approx(2_000, abs=CLOSE_MS), name
+    assert (found["longest_outage_ms[region=us]"], found["outage_is_bound"]) == (0, None)
     for label, up in (("", 0.8), ("[service=api]", 0.8), ("[op=write]", 0.8), ("[region=eu]", 0.6), ("[region=us]", 1)):
         assert found[f"uptime{label}"] == pytest.approx(up, abs=0.03), label
     assert (found["faults_injected"], found["faults_injected[fault=pause]"], found["unrecovered"]) == (2, 1, 0)

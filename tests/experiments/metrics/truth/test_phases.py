@@ -39,7 +39,7 @@ def test_each_phase_has_its_own_operations_in_memory_and_on_disk(monkeypatch):
     assert [found[f"availability[region={FAR},{phase}=crash]"] for phase in PHASES] == [1 / 2, 1 / 3, None]
     assert found["availability[during=crash]"] == found["availability[op=read,during=crash]"] == 5 / 7
     assert found[f"throughput_ops_s[region={NEAR},op=read,during=crash]"] == 2
-    assert found[f"longest_outage_ms[region={FAR},during=crash]"] == 1_009
+    assert found[f"failed[region={FAR},during=crash]"] == 2
     monkeypatch.setattr(columns, "MOST", 0)
     with lengthened(run) as long:
         assert phases_of(measure(long), "crash") == found

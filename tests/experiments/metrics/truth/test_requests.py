@@ -13,14 +13,15 @@ import splitbrain
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.models.cpu import size_bytes
 from splitbrain.experiments.measure.metrics import columns, measure
-from splitbrain.experiments.measure.metrics.phases import phase_of
+from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS
 from splitbrain.experiments.measure.recording import Recording, long_history
 
 OF_REQUESTS = (
     *("operations", "ok", "failed", "rejected", "unknown_outcomes", "unsent", "unanswered", "availability"),
-    *("in_flight_max", "in_flight_mean", "throughput_ops_s", "retries"),
+    *("in_flight_max", "in_flight_mean", "throughput_ops_s", "retries", "refused_share"),
     *("latency_mean_ms", "latency_p50_ms", "latency_p90_ms", "latency_p99_ms", "latency_p99_9_ms", "latency_max_ms"),
 )
+WITH_UNSENT = ("availability", "failed", "unanswered", "refused_share")  # an unsent operation has no true function
 COVERS = (
     *OF_REQUESTS,
     *("calls_made", "queue_p99_ms", "work_p99_ms", "utilisation_max", "utilisation_min", "queue_depth_max"),
@@ -39,7 +40,7 @@ class Front(Service):
         return await self.call("store", "read", key)
 
     async def on_write(self, key, value):
-        if key == "k1":
+        if key.endswith("1"):
             raise Refused("read-only")
         await self.call("store", "write", key, value)
 
@@ -119,7 +120,8 @@ def truth_of(requests: list[Request]) -> dict[str, float | None]:
     return {
         "operations": len(sent),
         "ok": errors["ok"],
-        "failed": errors["refused"] + errors["busy"],
+        "failed": len(counted) - len(took),
+        "refused_share": sum(one.error == "refused: read-only" for one in sent) / len(counted) if counted else None,
         "rejected": errors["busy"],
         "unknown_outcomes": errors["timed-out"] + errors["call-failed"] + errors["copy-refused"],
         "unsent": len(counted) - len(sent),
@@ -143,12 +145,12 @@ def test_every_label_of_the_metrics_of_requests(ran: tuple[Recording, WatchedLoo
     for name in found:
         metric, _, text = name.rstrip("]").partition("[")
         labels = dict(part.split("=") for part in text.split(",") if part)
-        if phase_of(name) is not None:  # see test_phases.py
+        if "answered" in labels or not labels.keys().isdisjoint(PHASE_LABELS):  # these have tests of their own
             continue
-        if metric in OF_REQUESTS and not ("op" in labels and metric in ("availability", "unanswered")):
+        if metric in OF_REQUESTS and not ("op" in labels and metric in WITH_UNSENT):
             truths[text] = truths.get(text) or truth_of(those_of(requests, labels))
             expected[name] = truths[text][metric]
-    assert all(expected[metric] for metric in OF_REQUESTS), "the run has something of everything"
+    assert [metric for metric in OF_REQUESTS if not expected[metric]] == [], "the run has something of everything"
     assert {"ok[region=eu,op=write]", "ok[workload=few]", "ok[workload=front,service=store]"} <= expected.keys()
     assert {name: found[name] for name in expected} == pytest.approx(expected)
 
