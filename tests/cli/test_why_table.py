@@ -116,14 +116,13 @@ def test_deleted_values_that_came_back_are_on_the_screen_the_page_and_in_why(tmp
     assert not answer["faults"][0]["is_harmless"]
 
 
-@pytest.mark.parametrize(("chaos", "is_warned"), [("[{at: 2s, for: 1s, pause: {nodes: all}}]", True), ("[]", False)])
-def test_an_expectation_on_failed_that_passes_beside_timeouts_names_unanswered(chaos, is_warned, tmp_path):
-    screen = said(tmp_path, "run", write(tmp_path, f"{RAFT}chaos: {chaos}\nexpect: ['failed[op=write] == 0']")).out
-    assert "expect: definite failures (write) is 0: passed" in screen
-    assert ("use `unanswered`" in screen) == is_warned
+@pytest.mark.parametrize(("chaos", "holds"), [("[{at: 2s, for: 1s, pause: {nodes: all}}]", False), ("[]", True)])
+def test_an_expectation_on_failed_counts_timeouts(chaos, holds, tmp_path):
+    file = write(tmp_path, f"{RAFT}chaos: {chaos}\nexpect: ['failed[op=write] == 0']")
+    assert splitbrain("run", file, store=tmp_path / "runs").code == (0 if holds else 1)
 
 
-@pytest.mark.parametrize(("metric", "other_sense"), [("failed", "`unanswered`"), ("writes_lost", "no server has")])
+@pytest.mark.parametrize(("metric", "other_sense"), [("failed", "Of a check"), ("writes_lost", "no server has")])
 def test_explain_gives_the_screens_sense_too(metric, other_sense):
     assert other_sense in " ".join(splitbrain("explain", metric).out.split())
 

@@ -85,7 +85,6 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
     if (lacks := idle_mutant(file)) is not None:
         yield Warn.IDLE_SETTING.at((*system_of(file).path, "mutant"), lacks)
     yield from Warn.BEYOND_FAULT_MODEL.of(_beyond_fault_model(file))
-    yield from Warn.CLOSED_LOOP.of(_closed_loops(file))
     yield from Warn.FEW_CLIENTS.of(_rounded_shares(file), odd_clients(file))
     yield from Warn.SEPARATE_KEYS.of(odd_keyspaces(file))
     yield from Warn.FINAL_READS.of(_never_quiet(file) if final_of(file) is None else odd_final(file))
@@ -215,18 +214,6 @@ def idle_mutant(file: ExperimentFile) -> str | None:
             faults[name] |= model_of(step, name).model_fields_set
     lacks = lacking(system.name, Use(system.settings, faults, file.duration, len(regions_of(file))))
     return None if lacks is None else f"it does here just what the right {system.name} does; it needs {lacks}"
-
-
-def _closed_loops(file: ExperimentFile) -> Iterator[Oddity]:
-    """Find availability expectations with only closed-loop clients, which hardly notice an outage."""
-    if any(workload.settings.is_open for workload in workloads_of(file)):
-        return
-    for number, text in enumerate(file.expect):
-        if any(reference.name == "availability" for reference in expect.parse(text).references):
-            yield (
-                ("expect", number),
-                "without a rate an outage is one operation a client, however long: expect uptime, or say rate: 100/s",
-            )
 
 
 def _rounded_shares(file: ExperimentFile) -> Iterator[Oddity]:

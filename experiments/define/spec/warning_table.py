@@ -33,7 +33,6 @@ class Warn(Enum):
     FINAL_READS = "A workload has no final calls, or its `settle` is too short for a check of the last reads."
     UNCHECKED = "A checker can't judge this system, or not on this fabric, or the file checks nothing."
     NO_VALUE = "An expectation names a fault or a message type that no run has, or a metric of another workload."
-    CLOSED_LOOP = "`availability` is expected of clients without a rate, which hardly notice an outage."
     FEW_RUNS = "A high percentile is judged from too few runs."
 
     @property

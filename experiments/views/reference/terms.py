@@ -39,8 +39,7 @@ TERMS: dict[str, str] = {
     ),
     "failed": (
         "Of requests, on a screen: they got no answer, as after a timeout, so they may have been done or not. The "
-        "metric `unanswered` counts them; the metric `failed` does not. Of a check: it found a violation, for which "
-        "files and JSON say `invalid`."
+        "metric `failed` counts them. Of a check: it found a violation, for which files and JSON say `invalid`."
     ),
     "recovered-after": "For each fault: the time from its start until the service worked again and kept working.",
     "before": "The phase just before a fault.",

@@ -25,7 +25,7 @@ from splitbrain.experiments.results.overview.check_results import (
     check_results,
     worst_result,
 )
-from splitbrain.experiments.results.overview.expectations import expectation_words, references
+from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.results import expectation_results, named_metrics
 from splitbrain.experiments.results.store.summary import untested_line
@@ -90,25 +90,7 @@ def problem_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
     shown = [*notes[:MOST_NOTES], *remarks[: MOST_REMARKS if len(variants) == 1 else 1]]
     if more := len(notes) + len(remarks) - len(shown):
         shown[-1] += f" (and {counted(more, 'more note')})"
-    yield from (
-        Text(line, style=YELLOW)
-        for line in (untested, _ran_out(variants), unanswered_warning(runs, together), *shown)
-        if line
-    )
-
-
-def unanswered_warning(runs: Sequence[Run], together: GroupJudgement) -> str:
-    """Empty unless an expectation on the metric `failed` passes although requests got no answer."""
-    for plan, summary in runs:
-        for line in (*summary.expect, *together.expected):
-            for metric in references(line.text) if line.holds is True else ():
-                unanswered = summary.metrics.get(f"unanswered{metric.labels}", 0)
-                if metric.name == "failed" and metric.variant in (None, plan.variant) and unanswered:
-                    requests = counted(int(unanswered), "request")
-                    return (
-                        f"warning: `{line.text}` passes, but {requests} got no answer; to count them, use `unanswered`"
-                    )
-    return ""
+    yield from (Text(line, style=YELLOW) for line in (untested, _ran_out(variants), *shown) if line)
 
 
 def _failures(variants: ByVariant, together: GroupJudgement) -> Iterator[Text]:

@@ -34,7 +34,7 @@ from splitbrain.experiments.views.terminal.fitting import Lines, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, store_option_of
 from splitbrain.experiments.views.terminal.harms_view import whole_width
 from splitbrain.experiments.views.terminal.run_view import print_claims
-from splitbrain.experiments.views.terminal.screen_notes import heading, met_lines, unanswered_warning
+from splitbrain.experiments.views.terminal.screen_notes import heading, met_lines
 
 MOST_LIMITS = 3  # `show` has all
 
@@ -83,7 +83,6 @@ def print_survival(
     limits = list(_limits(table))
     print_wrapped(limits if is_full else first_few(limits, MOST_LIMITS, "notes"))
     print_wrapped(met_lines(table.runs, together, is_full=is_full))
-    print_wrapped(filter(None, [unanswered_warning(table.runs, together)]))
     if harms is None:
         print_lines(out, [*commands, "", *ending.lines(width)])
         return True

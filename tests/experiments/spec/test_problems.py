@@ -330,11 +330,6 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
             "a has no end, so this begins when it does",
         ),
         (
-            {"workload": "register", "expect": "[availability >= 99%]"},
-            "expect[0]",
-            "an outage is one operation a client",
-        ),
-        (
             {"system": "{raft: {election_timeout: 1s}}"},
             "system.raft.election_timeout",
             "splits the votes; write 1s..2s",
