@@ -4,6 +4,12 @@ from collections.abc import Collection
 from functools import lru_cache
 from typing import NamedTuple
 
+ANSWERED = "answered"
+OF_ANSWERS = (ANSWERED, "true")
+"""With this label, a limit on a percentile covers only the answers. The percentile is stored without it."""
+OF_ALL_REQUESTS = f"{ANSWERED}=any"
+"""The last label of the values by which a limit on a percentile is judged. No view shows them."""
+
 
 class MetricName(NamedTuple):
     """A metric and its labels, in the order in which they are written."""
@@ -39,6 +45,11 @@ def same_metric(text: str, names: Collection[str]) -> str | None:
         return text
     wanted = MetricName.parse(text.replace(", ", ","))
     for name in map(MetricName.parse, names):
-        if name.metric == wanted.metric and set(name.labels) == set(wanted.labels):
+        if name.metric == wanted.metric and set(name.labels) == set(wanted.labels) - {OF_ANSWERS}:
             return str(name)
     return None
+
+
+def is_shown(name: str) -> bool:
+    """Whether screens and hints may name a stored metric."""
+    return not name.endswith(f"{OF_ALL_REQUESTS}]")

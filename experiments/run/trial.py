@@ -33,18 +33,19 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
-from splitbrain.experiments.measure.expect.judgement import Holds
 from splitbrain.experiments.measure.metrics import METRICS, Sample, after_warm_up, measure
+from splitbrain.experiments.measure.metrics.operations import percentiles_of_all
 from splitbrain.experiments.measure.metrics.own import own_outcomes
 from splitbrain.experiments.measure.metrics.reading import may_be_bound
 from splitbrain.experiments.measure.metrics.sample import NoValue
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.anomalies.anomaly import anomalies_of
 from splitbrain.experiments.results.judge import named_checkers
+from splitbrain.experiments.results.judge.judge import judged_line
 from splitbrain.experiments.results.judge.log_search import LogSearch
 from splitbrain.experiments.results.judge.untested import Gaps, gaps_of, gaps_without_checks
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
-from splitbrain.experiments.results.store.summary import Anomaly
+from splitbrain.experiments.results.store.summary import Anomaly, Expected
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.following import Unfollowed, unfollowed
 from splitbrain.experiments.run.in_memory import MOST_BULKS, InMemoryRun
@@ -189,7 +190,7 @@ def try_plan(
     verdicts = {} if ran.is_cut_off else _verdicts(plan, ran.recording)
     lines = {} if ran.is_cut_off else judged_lines(plan.expect, ran.recording, verdicts)
     broken = _violations(plan, verdicts, lines)
-    limits = {text: holds for text, (holds, _) in lines.items() if expect.parse(text).checker is None}
+    limits = {text: line.holds for text, line in lines.items() if expect.parse(text).checker is None}
     unknown = {name: verdict.reason for name, verdict in verdicts.items() if verdict.valid == "unknown"}
     unknown |= {text: UNKNOWN_LIMIT for text, holds in limits.items() if holds == "unknown"}
     error = None
@@ -328,23 +329,26 @@ def _verdicts(plan: Plan, recording: Recording) -> dict[str, Verdict]:
         return verdicts_of(dict.fromkeys((*plan.check, *named_checkers(plan))), recording)
 
 
-def _violations(plan: Plan, verdicts: Mapping[str, Verdict], lines: Mapping[str, tuple[Holds, Any]]) -> dict[str, str]:
+def _violations(plan: Plan, verdicts: Mapping[str, Verdict], lines: Mapping[str, Expected]) -> dict[str, str]:
     named = named_checkers(plan)
     invalid = {
         name: verdict.reason for name, verdict in verdicts.items() if verdict.valid is False and name not in named
     }
-    return invalid | {text: f"{text}: it was {value}" for text, (holds, value) in lines.items() if holds is False}
+    return invalid | {text: f"{text}: {why_unmet(line)}" for text, line in lines.items() if line.holds is False}
+
+
+def why_unmet(line: Expected) -> str:
+    """Why an expectation has failed."""
+    return line.reason or f"it was {line.value}"
 
 
 def lines_met(search: LogSearch, recording: Recording, verdicts: Mapping[str, Verdict]) -> tuple[str, ...]:
     """The lines of `sometimes` that hold in a run whose logs the search has read."""
     judged = judged_lines(search.others, recording, verdicts)
-    return (*(text for text, (holds, _) in judged.items() if holds is True), *search.met(recording.topology))
+    return (*(text for text, line in judged.items() if line.holds is True), *search.met(recording.topology))
 
 
-def judged_lines(
-    texts: Sequence[str], recording: Recording, verdicts: Mapping[str, Verdict]
-) -> dict[str, tuple[Holds, Any]]:
+def judged_lines(texts: Sequence[str], recording: Recording, verdicts: Mapping[str, Verdict]) -> dict[str, Expected]:
     """Lines of expectations: whether each holds, and by which value. Only what they name is measured."""
     lines = {text: expect.parse(text) for text in texts}
     metrics: Mapping[str, float | None] = {}
@@ -358,9 +362,11 @@ def judged_lines(
         unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
         sample = Sample(recording, counted, unsent)
         metrics = {reference.name: METRICS[reference.name].of(sample) for reference in references}
+        if any(expect.limited_percentile(line.claim) for line in lines.values()):
+            metrics = {**metrics, "failed": METRICS["failed"].of(sample), **percentiles_of_all(sample, "")}
     if own := {reference.name for reference in named} - METRICS.keys():
         outcomes = own_outcomes(recording, own).items()
         metrics = {**metrics, **{name: value for name, value in outcomes if not isinstance(value, NoValue)}}
     if unjudged := [line.checker for line in lines.values() if line.checker and line.checker not in verdicts]:
         verdicts = {**verdicts, **verdicts_of(unjudged, recording)}
-    return {text: expect.judge(line, metrics, verdicts) for text, line in lines.items()}
+    return {text: judged_line(text, expect.GroupRun(None, (), metrics, verdicts)) for text in lines}

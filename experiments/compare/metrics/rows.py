@@ -12,7 +12,7 @@ from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
 from splitbrain.experiments.compare.metrics.unanswered import with_unanswered
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, is_identical
 from splitbrain.experiments.compare.words import precise_text
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_name import MetricName, is_shown
 from splitbrain.experiments.measure.over_seeds import by_first_leader, leader_groups_text
 from splitbrain.experiments.results.store import StoredRun
 
@@ -115,7 +115,7 @@ def metric_names(runs: Iterable[StoredRun]) -> list[str]:
     for run in runs:
         if run.summary:
             merged |= run.summary.metrics
-    return list(merged)
+    return list(filter(is_shown, merged))
 
 
 def _with_leaders(row: MetricRow, matched: Matched, titles: Mapping[str, str]) -> MetricRow:

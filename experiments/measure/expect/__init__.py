@@ -10,7 +10,7 @@ They are read by a small grammar with units, never by `eval`:
     factor      = NUMBER[UNIT] | [VARIANT "."] METRIC ["[" LABEL "=" VALUE {"," ...} "]"] | "(" sum ")"
 
 Names may contain dashes, so a minus needs spaces around it. Read `grammar.py` first, which parses a line;
-`judgement.py` evaluates it against runs.
+`judgement.py` evaluates it against runs, and `limits.py` has the rule for upper limits on latency percentiles.
 """
 
 from splitbrain.experiments.measure.expect.arithmetic import ArithmeticReader, MalformedExpectation
@@ -30,6 +30,7 @@ from splitbrain.experiments.measure.expect.judgement import (
     checkers_named,
     judge,
     judge_group,
+    limited_percentile,
     range_of,
     value,
 )
@@ -45,6 +46,7 @@ __all__ = [
     "checkers_named",
     "judge",
     "judge_group",
+    "limited_percentile",
     "measure",
     "parse",
     "quantity",

@@ -10,8 +10,9 @@ from splitbrain.experiments.measure.expect.arithmetic import (
     ArithmeticReader,
     MalformedExpectation,
 )
+from splitbrain.experiments.measure.metric_name import ANSWERED, OF_ANSWERS, MetricName
 from splitbrain.experiments.measure.metrics import METRICS, SERVICE, metric_definition
-from splitbrain.experiments.measure.metrics.operations import BY
+from splitbrain.experiments.measure.metrics.operations import BY, PER_MILLE
 from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS, STEADY
 from splitbrain.experiments.text.near_words import did_you_mean
 
@@ -78,6 +79,12 @@ class Reference(NamedTuple):
     variant: str | None
     name: str
     labels: str  # in brackets and sorted, as in the metric's name; "" if there are none
+    of_answers: bool = False  # it has `answered=true`, which is not among `labels`, since the value is the same
+
+    def __str__(self) -> str:
+        metric, labels = MetricName.parse(self.name + self.labels)
+        name = MetricName(metric, (*labels, OF_ANSWERS) if self.of_answers else labels)
+        return f"{self.variant}.{name}" if self.variant else str(name)
 
     @property
     def dimension(self) -> Dimension:
@@ -297,15 +304,19 @@ def _reference(name: str, labels: str, own: Own) -> Reference:
     if metric not in METRICS and own is not None and metric not in own:
         hint = did_you_mean(metric, (*own, *METRICS), "`splitbrain list metrics`")
         raise MalformedExpectation(f"there is no metric {metric!r}; {hint}")
-    return Reference(variant or None, metric, _labels(metric, labels))
+    values = _labels(metric, labels)
+    of_answers = values.pop(ANSWERED, None) is not None
+    return Reference(variant or None, metric, str(MetricName("").with_labels(**values)), of_answers)
 
 
-def _labels(metric: str, text: str) -> str:
-    """The labels in canonical form: in the order that the names of metrics use."""
+def _labels(metric: str, text: str) -> dict[str, str]:
+    """The values by label, in the order that the names of metrics use."""
     if not text:
-        return ""
+        return {}
     values: dict[str, str] = {}
     labels, of_run = metric_definition(metric).labels, metric_definition(metric).of_run
+    if metric in PER_MILLE:
+        labels = (*labels, ANSWERED)
     allowed = labels if of_run else (*labels, SERVICE)
     for part in text[1:-1].split(","):
         label, equals, value = (piece.strip() for piece in part.partition("="))
@@ -318,13 +329,15 @@ def _labels(metric: str, text: str) -> str:
         if label in values:
             raise MalformedExpectation(f"{text}: the label {label} is given twice")
         values[label] = value
-    if not values.keys().isdisjoint(PHASE_LABELS) and len(values.keys() - BY) > 1:
+    if not values.keys().isdisjoint(PHASE_LABELS) and len(values.keys() - {*BY, ANSWERED}) > 1:
         raise MalformedExpectation(
             f"{text}: one phase goes with region, op and workload, as in [region=eu-west-1,op=read,during=crash]"
         )
     if values.get(STEADY[0], STEADY[1]) != STEADY[1]:
         raise MalformedExpectation(f"{text}: write phase=steady, or name a fault, as in during=crash")
-    return "[" + ",".join(f"{label}={values[label]}" for label in allowed if label in values) + "]"
+    if ANSWERED in values and (ANSWERED, values[ANSWERED]) != OF_ANSWERS:
+        raise MalformedExpectation(f"{text}: write answered=true to limit only the answers, or leave the label out")
+    return {label: values[label] for label in allowed if label in values}
 
 
 def _remedy(left: Expression, right: Expression) -> str:

@@ -19,7 +19,9 @@ from splitbrain.experiments.measure.expect.grammar import (
     parse,
     references,
 )
+from splitbrain.experiments.measure.expect.limits import range_of_all_ms
 from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.metrics.operations import PER_MILLE
 from splitbrain.experiments.measure.metrics.reading import why_only_a_bound
 
 Holds: TypeAlias = bool | Literal["unknown"]
@@ -58,6 +60,17 @@ def _best_value(reference: Reference) -> float | None:
     return {"lower": 0.0, "higher": 1.0 if metric.unit == "share" else _ENDLESS_MS}.get(metric.better)
 
 
+def limited_percentile(claim: Comparison | VerdictIs) -> Reference | None:
+    """The latency percentile on which a claim is a constant upper limit, unless that is only for the answers."""
+    if isinstance(claim, VerdictIs) or claim.operator in ("==", "!="):
+        return None
+    match (*references(claim.left), *references(claim.right)):
+        case [only] if only.name in PER_MILLE and not only.of_answers:
+            order = _order(claim, {only: _ENDLESS_MS})
+            return only if order is not None and not _COMPARE[claim.operator](order, 0) else None
+    return None
+
+
 class GroupRun(NamedTuple):
     """One run of a group."""
 
@@ -80,7 +93,8 @@ def judge(
 
     Returns: whether it holds, and the value that it was judged by: the checker's verdict, or the left side's value (of
         a lone metric in its own unit). Without data, or with a verdict of unknown, it is unknown. So it is if
-        the outcome differs within a range. A value that is only a lower bound is a range too.
+        the outcome differs within a range. A value that is only a lower bound is a range too. An upper limit on a
+        latency percentile is judged by all requests, but its value is that of the answers.
     """
     if isinstance(line.claim, VerdictIs):
         verdict = verdicts[line.claim.checker]
@@ -163,6 +177,10 @@ def _compare(claim: Comparison, by_variant: Mapping[str | None, GroupRun]) -> tu
     values = {ref: by_variant[ref.variant].metrics.get(ref.name + ref.labels) for ref in named}
     shown = values[claim.left] if isinstance(claim.left, Reference) else value(claim.left, values.get)
     ends = [_ends(ref.name + ref.labels, by_variant[ref.variant]) for ref in values]
+    if percentile := limited_percentile(claim):
+        run = by_variant[percentile.variant]
+        if of_all_ms := range_of_all_ms(percentile, run.metrics, run.without_lag):
+            ends = [[min(end_ms, _ENDLESS_MS) for end_ms in of_all_ms]]
     if sum(len(of_metric) > 1 for of_metric in ends) > _MOST_RANGES:
         return "unknown", shown
     orders = [_order(claim, dict(zip(values, corner, strict=True))) for corner in product(*ends)]

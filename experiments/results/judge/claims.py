@@ -11,6 +11,7 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.judge.judge import by_scenario, group_runs, variants_of
+from splitbrain.experiments.results.judge.unanswered_limits import why_unanswered
 from splitbrain.experiments.results.store.lag import lag_range, with_lag_bound
 from splitbrain.experiments.results.store.summary import Summary
 
@@ -56,6 +57,7 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
     headline: bool = False
     measures: str = ""
     input: str = ""
+    reason: str | msgspec.UnsetType = msgspec.UNSET  # if requests without an answer break its limit
 
     @property
     def as_declared(self) -> bool:
@@ -74,7 +76,7 @@ def judge_claims(runs: Sequence[tuple[Plan, Summary]]) -> tuple[JudgedClaim, ...
         variants = {plan.variant for plan, _ in of_scenario}
         for claim in dict.fromkeys(claim for plan, _ in of_scenario for claim in plan.claims):
             if variants_claimed(claim) <= variants:
-                results.setdefault(claim, []).append(_judge(claim, of_scenario))
+                results.setdefault(claim, []).append(_with_reason(_judge(claim, of_scenario), of_scenario))
     return tuple(min(judged, key=lambda result: result.as_declared) for judged in results.values())
 
 
@@ -118,12 +120,19 @@ def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClai
         return replace(unmeasured(claim), runs=len(runs), verdict=_verdict_of_line(claim.shown_by, runs), values=named)
     reference = expect.reference(claim.metric)
     if (found := _measured(reference, runs)) is None:
-        return unmeasured(claim)
+        # A limit on a percentile fails if no request was answered.
+        return replace(unmeasured(claim), verdict=_verdict_of_bounds(claim, runs))
     verdict = _verdict_of_figure(claim, runs) if claim.figure else _verdict_of_bounds(claim, runs)
     if verdict == "holds" and any(summary.lost_clients for summary in _of_variant(reference, runs)):
         verdict = "unjudged"
     judged = replace(unmeasured(claim), runs=found.known, verdict=verdict, values=(found,))
     return replace(judged, measured=found.median, low=found.low, high=found.high)
+
+
+def _with_reason(claim: JudgedClaim, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClaim:
+    limit = claim.shown_by or (claim.at_most and f"{claim.metric} <= {claim.at_most}")
+    reason = why_unanswered(expect.parse(limit), group_runs(runs)) if limit else ""
+    return replace(claim, reason=reason) if reason else claim
 
 
 def _measured_in(line: expect.Expectation, runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Measured]:

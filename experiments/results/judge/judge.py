@@ -11,7 +11,7 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.measure.checkers.verdict import NO_FINAL_PHASE, Verdict
 from splitbrain.experiments.measure.metric_name import MetricName
-from splitbrain.experiments.measure.metrics import measure_with_reasons, storable
+from splitbrain.experiments.measure.metrics import SERVICE, measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.metrics.phases import why_no_phase
 from splitbrain.experiments.measure.metrics.reading import LOSSES, why_only_a_bound
@@ -20,6 +20,7 @@ from splitbrain.experiments.measure.recording.final_phase import ordinary_operat
 from splitbrain.experiments.measure.recording.services import by_service
 from splitbrain.experiments.results.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict
 from splitbrain.experiments.results.judge.schedule import schedule_verdict
+from splitbrain.experiments.results.judge.unanswered_limits import why_unanswered
 from splitbrain.experiments.results.judge.untested import clauses_of, gaps_of, gaps_without_checks, steps_left_out
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.lag import LagRange, as_group_run, lag_in
@@ -90,8 +91,8 @@ def judge_run(
     without_lag = lag_in(impact_of(metrics), metrics, too_small=True).best_values() if too_small and plan.expect else {}
     unproven = _unseen_losses(measured) if recording.final is None else {}
     run = expect.GroupRun(None, (), measured | dict.fromkeys(unproven), verdicts, without_lag=without_lag)
-    reasons = _why_unusable(run, no_value | unproven | _missing_phases(plan.expect, measured))
-    expected = tuple(_unless_lost(_expected(line, run, reasons), lost) for line in plan.expect)
+    reasons = _why_unusable(run, _why_missing(plan.expect, measured, no_value) | unproven)
+    expected = tuple(_unless_lost(judged_line(line, run, reasons), lost) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
     judged = Judged(
@@ -202,10 +203,18 @@ def named_checkers(plan: Plan) -> tuple[str, ...]:
     return tuple(dict.fromkeys((*expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant), *excused)))
 
 
-def _missing_phases(lines: Iterable[str], metrics: Mapping[str, float | None]) -> dict[str, str]:
-    """The metrics of phases that expectations name and a run lacks, each with the reason."""
-    names = (reference.name + reference.labels for text in lines for reference in expect.parse(text).references)
-    return {name: reason for name in names if (reason := why_no_phase(name, metrics))}
+def _why_missing(
+    lines: Iterable[str], metrics: Mapping[str, float | None], no_value: Mapping[str, str]
+) -> dict[str, str]:
+    """The reasons in `no_value`, and those for the metrics with labels that these lines name and the run lacks."""
+    reasons = dict(no_value)
+    for text in lines:
+        for reference in expect.parse(text).references:
+            name = reference.name + reference.labels
+            of_all_users = MetricName(reference.name).with_labels(service=MetricName.parse(name).get(SERVICE))
+            if metrics.get(name) is None and name not in no_value:
+                reasons[name] = no_value.get(str(of_all_users)) or why_no_phase(name, metrics)
+    return {name: reason for name, reason in reasons.items() if reason}
 
 
 def _why_unusable(run: expect.GroupRun, no_value: Mapping[str, str]) -> dict[str, str]:
@@ -223,12 +232,14 @@ def _why_unusable(run: expect.GroupRun, no_value: Mapping[str, str]) -> dict[str
     return reasons | {name: f"has no value: {reason}" for name, reason in no_value.items()}
 
 
-def _expected(text: str, run: expect.GroupRun, reasons: Mapping[str, str]) -> Expected:
+def judged_line(text: str, run: expect.GroupRun, reasons: Mapping[str, str] = MappingProxyType({})) -> Expected:
+    """Judge an expectation by one run. `reasons` are those of `_why_unusable`."""
     line = expect.parse(text)
     holds, value = expect.judge(line, run.metrics, run.verdicts, without_lag=run.without_lag)
     swapped = _right_side_first(line)
     right = expect.judge(swapped, run.metrics, run.verdicts)[1] if swapped else msgspec.UNSET
     reason = _reason(line, [(None, reasons)] if holds == "unknown" else ())
+    reason = why_unanswered(line._replace(variants=()), [run]) or reason
     return Expected(text=text, holds=holds, value=value, reason=reason, right=right)
 
 
@@ -308,10 +319,13 @@ def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExp
     holds, value, variants = expect.judge_group(line, group)
     meant = [(plan, summary) for plan, summary in runs if not variants or plan.variant in variants]
     relevant = (
-        (plan.variant, _why_unusable(run, summary.no_value | _missing_phases([text], summary.metrics)))
+        (
+            plan.variant,
+            _why_unusable(run, _why_missing([text], summary.metrics, summary.no_value)),
+        )
         for (plan, summary), run in zip(meant, group_runs(meant), strict=True)
     )
-    reason = _reason(line, relevant if holds == "unknown" else ())
+    reason = why_unanswered(line, group) or _reason(line, relevant if holds == "unknown" else ())
     lost = [client for _, summary in meant for client in summary.lost_clients]
     if holds == "unknown" and reason is msgspec.UNSET and lost:
         reason = f"it rests on a run with {loss_text(lost)}"

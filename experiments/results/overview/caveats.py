@@ -4,14 +4,14 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.actors.workload import Workload
 from splitbrain.experiments.define.spec.setting_text import duration_text
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_name import MetricName, is_shown
 from splitbrain.experiments.measure.metrics import METRICS, SERVICE, Recovery
 from splitbrain.experiments.measure.recording.fault_hits import Hit
 from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.text.lists import joined
 from splitbrain.experiments.text.plurals import counted
 
-SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
+SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "failed", "unanswered")
 """Metrics in which a shortage of clients looks like an unresponsive cluster."""
 NAMED = 3  # the metrics that a line names, of too many
 RECOVERY_NOTE = "recovery counts the wait for a silent server"
@@ -19,9 +19,14 @@ RECOVERY_NOTE = "recovery counts the wait for a silent server"
 
 def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
     """Notes on the metrics that an expectation uses, given all metrics of the run."""
-    from splitbrain.experiments.results.overview.expectations import references  # lazy: many runs expect nothing
+    # Lazy: many runs expect nothing.
+    from splitbrain.experiments.measure.expect import limited_percentile
+    from splitbrain.experiments.results.overview.expectations import parsed
 
-    for metric in references(text):
+    line = parsed(text)
+    if line is None or limited_percentile(line.claim):  # such a limit leaves nothing out
+        return
+    for metric in line.references:
         if metric.name not in METRICS:
             continue
         unsent = metrics.get(f"unsent{metric.labels}") or metrics.get("unsent")
@@ -31,7 +36,7 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
                 "as all clients were busy: with more `clients` they might have been answered"
             )
         unanswered = metrics.get(f"unanswered{metric.labels}")
-        if metric.name.startswith("latency_") and unanswered:
+        if metric.name.startswith("latency_") and unanswered and not metric.of_answers:
             or_unsent = ", or found no free client" if unsent else ""
             yield f"this leaves out {counted(round(unanswered), 'operation')} that got no answer or an error{or_unsent}"
 
@@ -77,8 +82,8 @@ def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) ->
     by_reason: dict[str, list[str]] = {}
     for name, reason in no_value.items():
         metric, labels = MetricName.parse(name)
-        is_shown = labelled or [label for label, _ in labels] == [SERVICE]
-        if name == metric or (is_shown and no_value.get(metric) != reason):
+        is_listed = (labelled and is_shown(name)) or [label for label, _ in labels] == [SERVICE]
+        if name == metric or (is_listed and no_value.get(metric) != reason):
             by_reason.setdefault(reason, []).append(name)
     return [f"no value for {joined(names, most=NAMED)}: {reason}" for reason, names in by_reason.items()]
 

@@ -91,4 +91,6 @@ def _term_words(term: Number | Reference) -> str:
     words = _SUBJECTS.get(term.name) or title_of(term.name)
     if term.labels:
         words += f" ({labels_text(term.labels[1:-1])})"
+    if term.of_answers:
+        words += " of the answers"
     return f"{words} of {term.variant}" if term.variant else words

@@ -28,6 +28,7 @@ from splitbrain.experiments.results.store.expectation_terms import (
 )
 from splitbrain.experiments.results.store.filters import STATES
 from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.limit_terms import limit_in
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.query import Flags, QueryError, query
 from splitbrain.experiments.results.store.setting_terms import NAME, Results, with_blanks, with_flags
@@ -98,6 +99,8 @@ class Conditions:
 
     def _as_expectation(self, term: str) -> Results | None:
         """None if the term is no expectation, or was SQL or a setting before conditions took expectations."""
+        if limit := limit_in(term):
+            return limit.results(self.judge)
         try:
             line = parse_term(term, self.metrics)
         except expect.MalformedExpectation:

@@ -13,7 +13,8 @@ from splitbrain.experiments.define.spec.shares import percent_left_out
 from splitbrain.experiments.define.spec.units import counts_against_shares
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Arithmetic, Expression, Number
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.expect.limits import with_failures
+from splitbrain.experiments.measure.metric_name import MetricName, is_shown
 from splitbrain.experiments.measure.metrics.reading import LOSSES, may_be_bound
 from splitbrain.experiments.results.store.condition_terms import tokens_of
 from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
@@ -45,6 +46,8 @@ def is_also_sql(line: expect.Expectation, columns: Collection[str]) -> bool:
         return False
     if any(reference.name in LOSSES or may_be_bound(reference.name) for reference in line.references):
         return False
+    if expect.limited_percentile(line.claim):
+        return False
     return line.text.isascii() and _is_plain(line.claim.left, columns) and _is_plain(line.claim.right, columns)
 
 
@@ -58,12 +61,16 @@ def _is_plain(expression: Expression, columns: Collection[str]) -> bool:
 
 def check_shares(sql: str, own: Collection[str]) -> None:
     """Raise BadRequest for a term of SQL that compares a share with a number above 1, such as `availability < 99`."""
-    text = AROUND_COLUMN.sub("", sql)
-    between = BETWEEN.fullmatch(text)
-    for comparison in (f"{between[1]} >= {between[2]}", f"{between[1]} <= {between[3]}") if between else (text,):
+    for comparison in comparisons_in(AROUND_COLUMN.sub("", sql)):
         with suppress(expect.MalformedExpectation):
             for problem in percent_left_out(parse_term(comparison, own)):
                 raise BadRequest(problem)
+
+
+def comparisons_in(sql: str) -> tuple[str, ...]:
+    """The two ends of a BETWEEN, without its NOT; or any other term by itself."""
+    between = BETWEEN.fullmatch(sql)
+    return (f"{between[1]} >= {between[2]}", f"{between[1]} <= {between[3]}") if between else (sql,)
 
 
 def why_of_group(line: expect.Expectation) -> str:
@@ -74,7 +81,8 @@ def why_of_group(line: expect.Expectation) -> str:
     first = line.references[0]
     return (
         "a variant before a metric compares runs, but a condition selects single runs; to select, write "
-        f"`{first.variant}: {first.name}{first.labels} ...` with a limit; to compare variants, use `splitbrain compare`"
+        f"`{first.variant}: {first._replace(variant=None)} ...` with a limit; "
+        "to compare variants, use `splitbrain compare`"
     )
 
 
@@ -95,8 +103,10 @@ class ExpectationJudge:
             raise BadRequest(problem)
         self._check_names(line)
         runs = {entry.folder: self._run(entry, line) for entry in self.entries}
-        for reference in line.references:
-            _check_measured(reference, runs.values())
+        percentile = expect.limited_percentile(line.claim)
+        if not (percentile and any(with_failures(percentile, run.metrics) for run in runs.values())):
+            for reference in line.references:
+                _check_measured(reference, runs.values())
         results: dict[str, bool | None] = {}
         for entry in self.entries:
             run = runs[entry.folder]
@@ -119,6 +129,8 @@ class ExpectationJudge:
 
     def _run(self, entry: Entry, line: expect.Expectation) -> expect.GroupRun:
         is_in_index = line.checker is None and not any(reference.labels for reference in line.references)
+        if entry.metrics.get("failed") and expect.limited_percentile(line.claim):
+            is_in_index = False  # it lacks the percentiles of all requests
         if is_in_index and entry.fabric == "sim" and not entry.too_small:  # so it has no lag, and lost no clients
             return expect.GroupRun(entry.variant, (), entry.metrics, {})
         if entry.folder not in self._runs:
@@ -144,7 +156,7 @@ def _check_measured(reference: expect.Reference, runs: Collection[expect.GroupRu
     name = reference.name + reference.labels
     if any(name in run.metrics for run in runs):
         return
-    measured = sorted(set[str]().union(*(run.metrics for run in runs)))
+    measured = sorted(filter(is_shown, set[str]().union(*(run.metrics for run in runs))))
     forms = [form for form in map(MetricName.parse, measured) if form.metric == reference.name]
     if not forms:
         raise BadRequest(f"no run has measured {name}; `splitbrain explain {reference.name}` says which runs do")

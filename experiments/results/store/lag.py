@@ -141,8 +141,12 @@ def is_unmet_by_lag(summary: Summary, line: Expected) -> bool:
     """Whether an expectation fails, and might hold without the lag."""
     if line.holds is not False or not has_lag(summary):
         return False
-    best = {name: best_value(name, summary) for name in summary.metrics}
-    holds, _ = expect.judge(expect.parse(line.text), best, summary.verdicts)
+    parsed = expect.parse(line.text)
+    if expect.limited_percentile(parsed.claim):  # it counts the failed requests, of which lag may explain none
+        holds, _ = expect.judge(parsed, summary.metrics, {}, without_lag=lag_of(summary).best_values())
+    else:
+        best = {name: best_value(name, summary) for name in summary.metrics}
+        holds, _ = expect.judge(parsed, best, summary.verdicts)
     return holds is not False
 
 

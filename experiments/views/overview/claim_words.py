@@ -31,6 +31,8 @@ def measured_text(claim: JudgedClaim) -> str:
     """The median with the range of several runs, a checker's verdict, or the finding of an `OwnStatement`."""
     if isinstance(claim, OwnStatement):
         return claim.shown_by
+    if isinstance(claim.reason, str):
+        return f"{values_text(claim) or 'no value'}, but {claim.reason}"
     if claim.verdict == "unjudged":
         return "no value"
     if claim.measured is not None and claim.low is not None and claim.high is not None:

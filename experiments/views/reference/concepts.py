@@ -84,7 +84,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
         "open-loop": "Clients with a rate: operations arrive whatever the system does, as from many users.",
         "closed-loop": (
             "Clients without a rate: each waits for its answer before it sends the next request. In an outage they "
-            "send less, which hides it."
+            "send less, so their availability is the share of the time in which they were served."
         ),
     },
     "Faults and schedules": {
@@ -123,7 +123,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
         ),
         "latency": (
             "The time until a request is answered. Metrics such as `latency_p99_ms` leave unanswered requests out. "
-            "Charts and comparisons of users count them as the slowest."
+            "Upper limits on percentiles, charts and comparisons of users count them as the slowest."
         ),
         "wait": "Latency, in JSON keys such as `wait_ms`.",
         "strip": "A small chart of when some users' requests failed, or were refused, stale or slow.",

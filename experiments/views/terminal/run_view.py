@@ -14,7 +14,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import topology_of
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat
 from splitbrain.experiments.measure.checkers.verdict import Verdict
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_name import MetricName, is_shown
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS, metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
@@ -164,7 +164,7 @@ def print_metrics(out: Console, variants: Mapping[str, Sequence[Run]], *, labels
     plans, columns = [run.plan for run in runs], columns_of(variants)
     named = named_metrics(plans)
     table = plain_table(statistic_name(max(map(len, columns), default=0)) or "metric", *variants, right=1)
-    for name in dict.fromkeys(name for run in runs for name in run.summary.metrics):
+    for name in dict.fromkeys(name for run in runs for name in run.summary.metrics if is_shown(name)):
         if labels or (not MetricName.parse(name).labels and (name not in OF_OUTAGES or name in named)):
             table.add_row(
                 with_margin(name, name, plans), *(summary_text(name, side, precise_value) for side in columns)

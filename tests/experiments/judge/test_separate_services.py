@@ -142,7 +142,8 @@ def test_the_lost_events_of_either_outbox_are_counted(lossy: str, tmp_path: Path
 
 def test_a_hunt_counts_the_commits_as_a_run_does(tmp_path: Path) -> None:
     run = run_of(two_rafts(), tmp_path)
-    assert judged_lines(["commits > 0"], run.recording(), {}) == {"commits > 0": (True, run.metrics["commits"])}
+    line = judged_lines(["commits > 0"], run.recording(), {})["commits > 0"]
+    assert (line.holds, line.value) == (True, run.metrics["commits"])
 
 
 def test_a_check_by_a_model_says_that_it_takes_all_services_for_one(tmp_path: Path) -> None:

@@ -18,9 +18,11 @@ METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0}
         ("availability >= 95%", ["1,490 operations were never sent"]),
         ("a: uptime >= 95%", ["1,490 operations were never sent"]),
         (
-            "latency_p99_ms <= 1s",
+            "a.latency_p99_ms <= 2 * b.latency_p99_ms[answered=true]",
             ["this leaves out 1,537 operations that got no answer or an error, or found no free client"],
         ),
+        ("latency_p99_ms <= 1s", []),
+        ("latency_p99_ms[answered=true] <= 1s", []),
         ("elections <= 3", []),
         ("linearizable is valid", []),
     ],

@@ -45,7 +45,8 @@ def lag_factors(evidence: Evidence, names: Iterable[str], phases: Mapping[str, S
     names_by_labels: dict[tuple[tuple[str, str], ...], list[MetricName]] = defaultdict(list)
     for name in map(MetricName.parse, names):
         if name.metric in WITH_FACTORS:
-            names_by_labels[name.labels].append(name)
+            # A percentile of all requests gets the factor of that of the answers.
+            names_by_labels[name.with_labels(answered=None).labels].append(name)
     factors: dict[str, float] = {}
     for labels, labelled_names in names_by_labels.items():
         requests = _requests_with(labels, evidence, phases)

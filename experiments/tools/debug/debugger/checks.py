@@ -12,8 +12,7 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.anomalies.anomaly import anomalies_of, lines_of
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.results.overview.check_results import check_results, other_expectations
-from splitbrain.experiments.results.store import Expected
-from splitbrain.experiments.run.trial import judged_lines
+from splitbrain.experiments.run.trial import judged_lines, why_unmet
 from splitbrain.experiments.tools.debug.debugger.run import CapturedRun
 from splitbrain.experiments.tools.search.counterexample.pruning import relevant_steps
 from splitbrain.experiments.tools.search.counterexample.state_changes import Attributes, differences
@@ -46,8 +45,7 @@ def _checks(run: CapturedRun, names: Sequence[str]) -> Iterator[Check]:
     verdicts = verdicts_of(dict.fromkeys(names), recording)
     if run.failure:
         yield Check("a handler", False, run.failure, run.failed_at or None)
-    judged = judged_lines(run.plan.expect, recording, verdicts)
-    expected = [Expected(text=text, holds=holds, value=value) for text, (holds, value) in judged.items()]
+    expected = list(judged_lines(run.plan.expect, recording, verdicts).values())
     anomalies = anomalies_of(verdicts, recording)
     for name, result, _ in check_results(verdicts, expected, ok=False):
         verdict = verdicts[name]
@@ -57,7 +55,7 @@ def _checks(run: CapturedRun, names: Sequence[str]) -> Iterator[Check]:
             _locate(check, [violation for violation in verdict.violations if violation.in_reason], run, recording)
         yield check
     for line in other_expectations(verdicts, expected):
-        yield Check(line.text, line.holds, f"it was {line.value}" if line.holds is False else "")
+        yield Check(line.text, line.holds, why_unmet(line) if line.holds is False else "")
 
 
 def _locate(check: Check, violations: list[Violation], run: CapturedRun, recording: Recording) -> None:

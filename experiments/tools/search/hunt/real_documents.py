@@ -17,7 +17,7 @@ from splitbrain.experiments.results.judge.untested import gaps_of
 from splitbrain.experiments.results.store.removal import remove
 from splitbrain.experiments.run.execute import Finished, execute, new_group
 from splitbrain.experiments.run.side_by_side import Machines, side_by_side
-from splitbrain.experiments.run.trial import lines_met, plan_of_drawn
+from splitbrain.experiments.run.trial import lines_met, plan_of_drawn, why_unmet
 from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
 from splitbrain.experiments.tools.search.hunt.attempt import FABRIC, Attempt
 
@@ -87,4 +87,4 @@ def _violated(plan: Plan, finished: Finished) -> dict[str, str]:
     verdicts, named = finished.summary.verdicts, named_checkers(plan)
     invalid = {name: one.reason for name, one in verdicts.items() if one.valid is False and name not in named}
     unmet = (line for line in finished.summary.expect if line.holds is False)
-    return invalid | {line.text: f"{line.text}: it was {line.value}" for line in unmet}
+    return invalid | {line.text: f"{line.text}: {why_unmet(line)}" for line in unmet}

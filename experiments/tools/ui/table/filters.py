@@ -14,13 +14,16 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics import METRICS, metric_definition
 from splitbrain.experiments.results.overview.check_results import FAILED, PASSED, UNKNOWN, result_word
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS
+from splitbrain.experiments.results.store.expectation_terms import ExpectationJudge
 from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.limit_terms import limit_in
 from splitbrain.experiments.results.store.listed_plans import paths_ending_in
 from splitbrain.experiments.results.store.setting_terms import ORDERS, ImpossibleValue, Settings, compare_setting
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
 from splitbrain.experiments.tools.ui.run_settings import distinct, settings_of
+from splitbrain.experiments.tools.ui.served import store
 
 Test: TypeAlias = Callable[[Entry], bool]
 Texts: TypeAlias = Callable[[Entry], Iterable[str]]
@@ -69,6 +72,9 @@ def _comparison(entries: Sequence[Entry], name: str, sign: str, value: str) -> T
             value = _one_of(name, value, RESULTS)
     elif metric in METRICS or any(metric in entry.metrics for entry in entries):
         limit = _limit(metric, value)
+        if any(entry.metrics.get("failed") for entry in entries) and (term := limit_in(f"{metric} {sign} {limit}")):
+            results = term.results(ExpectationJudge(store(), entries))
+            return lambda entry: results[entry.folder] is True
         return lambda entry: metric in entry.metrics and compare(entry.metrics[metric], limit)
     elif any(name in entry.verdicts for entry in entries):
         texts = partial(_check_results, name)
