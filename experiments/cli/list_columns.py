@@ -160,10 +160,10 @@ def with_labelled_metrics(
     """
     if not runs or not any("[" in key.name for key in keys):
         return runs, list(keys)
-    from splitbrain.experiments.measure.metric_name import same_metric  # lazy: few keys have labels
+    from splitbrain.experiments.measure.metric_name import is_shown, same_metric  # lazy: few keys have labels
 
     metrics_by_run = [_all_metrics(entry, plans) for entry in runs]
-    known = dict.fromkeys(name for metrics in metrics_by_run for name in metrics)
+    known = dict.fromkeys(name for metrics in metrics_by_run for name in metrics if is_shown(name))
     stored_keys = [key._replace(name=same_metric(key.name, known) or key.name) for key in keys]
     for key in stored_keys:
         if "[" in key.name and key.name not in known and not any(key.name in plans.settings(run) for run in runs):

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from splitbrain.actors.programs.lines import ProgramFailed
+from splitbrain.experiments.measure.metric_name import OF_ALL_REQUESTS
 from splitbrain.experiments.measure.metrics.client_waits import CLIENT_WAITS
 from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS
 from splitbrain.experiments.measure.metrics.sample import MS, SECOND, Metric, Sample, in_ms
@@ -13,7 +14,6 @@ BY = ("region", "op", "workload")
 IN_PHASES = (*BY, *PHASE_LABELS)
 PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, "latency_p99_ms": 990}
 PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999, "latency_max_ms": 1000}
-OF_ALL_REQUESTS = "answered=any"  # the last label of the `percentiles_of_all`
 LATENCY = "from when an operation was due until its answer, of those that were answered"
 
 
@@ -44,13 +44,15 @@ def percentiles_of_all(sample: Sample, label: str) -> dict[str, float]:
     """The percentiles of all requests, in which a failed one is slower than any answer. Upper limits need them.
 
     There are none if no request failed, since they then equal those of the answers. One is missing too if so many
-    requests failed that it is endless.
+    requests failed that it is endless. With them comes the number of all requests, as `operations`.
     """
-    values = {}
+    values: dict[str, float] = {}
     if failed := _failed(sample):
+        labels = ",".join(filter(None, (label, OF_ALL_REQUESTS)))
+        values[f"operations[{labels}]"] = sample.counted.total + len(sample.unsent)
         for name, per_mille in (PER_MILLE_IN_PHASES if sample.phase else PER_MILLE).items():
             if (latency_ns := sample.counted.latency_ns(per_mille, unanswered=failed)) is not None:
-                values[f"{name}[{','.join(filter(None, (label, OF_ALL_REQUESTS)))}]"] = latency_ns / MS
+                values[f"{name}[{labels}]"] = latency_ns / MS
     return values
 
 

@@ -46,7 +46,7 @@ class Expected(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     holds: bool | Literal["unknown"]
     value: Any = None
-    reason: str | msgspec.UnsetType = msgspec.UNSET  # why it is unknown: a metric can't be used, or clients were lost
+    reason: str | msgspec.UnsetType = msgspec.UNSET  # why it is unknown, or fails although `value` would pass
     right: Any = msgspec.UNSET  # like `value`, of the right side of a comparison if that names a metric
 
 
