@@ -47,6 +47,14 @@ def test_a_row_has_the_median_over_the_distinct_seeds_of_its_design(store):
     assert list(frame["outcome"]).index("baseline") == 2
 
 
+def test_a_column_of_a_check_or_an_expectation_says_that_it_counts_failures(tmp_path):
+    variants = {"few": {}, "many": {"workload.register.rate": "200/s"}}
+    file = SMALL | {"variants": variants, "expect": ["operations > 100"]}
+    frame = splitbrain.run(file, jobs=1, store=tmp_path).to_frame()
+    assert list(frame["fails operations > 100"]) == [1, 0]
+    assert not any(name.startswith("expect") for name in frame)
+
+
 def test_a_selection_is_compared_as_the_command_does(store):
     comparison = splitbrain.compare(load_runs(where="cluster.fsync>0", store=store))
     assert comparison.text().split() == called("compare", "--where", "cluster.fsync>0", store=store).out.split()

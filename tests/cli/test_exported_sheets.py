@@ -67,8 +67,7 @@ def test_designs_has_the_numbers_of_compare(store, selection):
     for row, expected in zip(rows, table["rows"], strict=True):
         assert (row["design"], row["outcome"]) == (expected["title"], expected["outcome"])
         for name, number in expected["values"].items():
-            (cell,) = (row[key] for key in (name, f"{name}_share", f"{name} failed_share") if key in row)
-            assert (float(cell) if cell else None) == number
+            assert (float(row[name]) if row[name] else None) == number
 
 
 @pytest.mark.parametrize(
@@ -96,8 +95,8 @@ def test_one_design_has_a_row_with_what_it_missed(store):
         "export", "--where", "cluster.nodes=5", "--table", "designs", "--to", "parquet", "--out", out, store=store
     )
     with duckdb.connect() as connection:
-        rows = connection.execute(f"SELECT runs, failed FROM '{out}'").fetchall()
-    assert rows == [(1, "expect operations < 1: fails")]
+        rows = connection.execute(f"SELECT runs, failures, \"fails operations < 1\" FROM '{out}'").fetchall()
+    assert rows == [(1, "operations is below 1: fails", 1)]
 
 
 @pytest.mark.parametrize(

@@ -74,7 +74,7 @@ def assert_facts_are_in_the_block(block, design, cell, width):
 
 
 def assert_failures_are_those_of_the_history(table, store):
-    column = next((column for column in table.shown if column.name == "failed_requests"), None)
+    column = next((column for column in table.columns if column.name == "failed"), None)
     if column is None:
         return
     plan = table.rows[0].runs[0].plan

@@ -76,7 +76,8 @@ def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(
     for row, design in zip(table["rows"], designs, strict=True):
         runs = made[design].values()
         assert row["seeds"] == sorted(made[design])
-        for name in ("availability", "latency_p50_ms", "latency_p99_ms"):
+        assert {"availability", "latency_p50_ms", "latency_p99_ms"} <= row["values"].keys()
+        for name in row["values"].keys() - {"seeds"}:
             assert row["values"][name] == pytest.approx(median(run["metrics"][name] for run in runs))
     most = max(row["values"]["availability"] for row in table["rows"])
     for row in table["rows"]:
@@ -90,7 +91,7 @@ def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(
     screen, markdown = (command("compare", "--since", "1d", *more).out for more in ((), ("--markdown",)))
     assert max(map(len, screen.splitlines())) <= 80
     for row in table["rows"]:
-        names = [name for name, value in row["values"].items() if value and name not in ("slow_share", "lowest_ops_s")]
+        names = [name for name, value in row["values"].items() if value]
         for view in (screen.partition("whole runs")[2], markdown.partition("whole runs")[2].replace("\\", "")):
             assert all(row["texts"][name].partition(" (")[0] in view for name in names), view
     assert not re.search(r"[(*]", screen.partition("whole runs")[2]), screen
@@ -113,15 +114,13 @@ def test_run_sweep_show_and_compare_have_one_table_whose_outages_are_those_of_th
             assert re.search(rf"{re.escape(timeout)} +no answers for (?:[\d.]+ s more, )?{length}", cells)
 
 
-def test_the_json_of_five_designs_has_the_share_of_slow_requests_and_a_block_for_each_step(tmp_path, command):
+def test_the_p99_of_each_design_shows_the_slow_requests_of_a_step(tmp_path, command):
     chaos = [{"at": "2s", "for": "1s", "slow_fsync": {"nodes": "all", "time": "40ms"}}]
-    file = experiment(chaos=chaos, matrix={"cluster.fsync": ["1ms", "2ms", "3ms", "4ms", "5ms"]})
+    file = experiment(chaos=chaos, matrix={"cluster.fsync": ["1ms", "2ms", "3ms"]})
     runs = command("run", write(tmp_path, file), "--jobs", 1, "--json").document["runs"]
     table = command("compare", "--json").document["table"]
     for run, row in zip(runs, table["rows"], strict=True):
-        slow = sum(harm["count"] for harm in run["harms"] if harm["kind"] == "slow")
-        assert 0 < row["values"]["slow_share"] == slow / run["metrics"]["operations"]
-    assert [block["title"] for block in table["blocks"]] == ["without a fault", "slow fsync at all servers"]
+        assert 40 < row["values"]["latency_p99_ms"] == run["metrics"]["latency_p99_ms"]
     assert [row["title"] for row in table["blocks"][1]["rows"]] == [row["title"] for row in table["rows"]]
 
 
@@ -155,7 +154,7 @@ def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_pat
     for row in rows:
         (run,) = runs_of(row, document)
         lost = sum(harm["count"] for harm in run["harms"] if harm["kind"] == "lost")
-        assert (row["values"]["writes lost"], row["texts"]["check set"]) == (lost, "fails")
+        assert (row["values"]["writes lost"], row["texts"]["fails set"]) == (lost, "fails")
     assert "writes" in screen
     assert "at the end" not in screen
     assert "at the end" in command("compare", "--full").out
@@ -194,7 +193,7 @@ def test_an_expectation_that_fails_under_a_further_scenario_says_so_and_the_gate
     command("run", write(tmp_path, file), "--jobs", 1)
     gated = command("compare", "--fail-on", "worse", "--metric", "latency_p50_ms", "--json")
     table = gated.document["table"]
-    texts = [row["texts"]["expect availability > 99%"] for row in table["rows"]]
+    texts = [row["texts"]["fails availability > 99%"] for row in table["rows"]]
     assert (gated.code, texts) == (1, ["fails (short; also long)", "fails (long)", "fails (long)"])
     screen = " ".join(command("compare", "--fail-on", "worse", "--metric", "latency_p50_ms").out.split())
     assert re.search(r"gate failed: timeout=20ms .*availability.*99%.*short", screen), screen
@@ -212,9 +211,11 @@ def test_without_faults_the_only_table_has_the_usual_latency_by_users(tmp_path, 
     file = experiment(system="dynamo", chaos=[], matrix={"cluster.fsync": list(FSYNCS)})
     screen = command("run", write(tmp_path, file), "--jobs", 1).out
     assert re.search(r"usual latency.*\n.*reads +writes", screen), screen
-    assert not re.search("without a fault|whole runs|p50", screen)
-    expected = command("run", write(tmp_path, file), "--jobs", 1, "--set", "expect=[latency_p50_ms<1s]").out
-    assert re.search(r"p50 .*usual latency", expected), expected
+    assert not re.search("without a fault|whole runs", screen)
+    rows = command("compare", "--sort", "-usual latency: writes", "--json").document["table"]["rows"]
+    query = "SELECT value FROM metrics WHERE metric = 'latency_p50_ms[op=write]' ORDER BY value DESC"
+    in_sql = [row["value"] for row in command("sql", "--json", query).document["rows"]]
+    assert [row["values"]["latency_p50_ms[op=write]"] for row in rows] == in_sql
 
 
 def test_a_closed_loop_has_the_share_of_its_time_that_was_served(tmp_path, command):
@@ -222,7 +223,7 @@ def test_a_closed_loop_has_the_share_of_its_time_that_was_served(tmp_path, comma
     workload = {"register": {"clients": 2, "timeout": "10s"}}
     file = experiment(nodes=1, workload=workload, chaos=pause("2s"), matrix={"cluster.fsync": list(FSYNCS)})
     for row in command("run", write(tmp_path, file), "--jobs", 1, "--json").document["verdict"]["table"]["rows"]:
-        assert (row["values"]["availability"], row["time_served_share"]) == (1, pytest.approx(0.5, abs=0.01))
+        assert row["values"]["availability"] == pytest.approx(0.5, abs=0.01)
     table = command("compare").out.partition("whole runs")[2]
     assert "time served" in table
     assert "100%" not in table

@@ -16,7 +16,6 @@ from support.stores.made_harms import on_topic
 
 from splitbrain.experiments.compare.designs.values import metric_text
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.table import cells_of, period_table
@@ -51,17 +50,11 @@ def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
         row = rows[medians["variant"]]
         for name in METRICS:
             assert row["values"][name] == pytest.approx(medians[name])
-            is_time_served = name == "availability" and "| available" not in screen and row["time_served_share"]
-            assert is_time_served or metric_text(name, medians[name]) in screen
+            assert metric_text(name, medians[name]) in screen
     for name, design in designs.items():
-        outages = [longest_outage_of_run(run.impact) for run in design]
-        outage_ms = sql_median(outage.length_ms if outage else 0 for outage in outages)
-        assert rows[name]["values"]["no_answers_ms"] == pytest.approx(outage_ms)
-        assert (
-            rows[name]["texts"]["no_answers_ms"]
-            .lstrip("> ")
-            .startswith(time_text(outage_ms, ROUGH) if outage_ms else "0")
-        )
+        outage_ms = sql_median(run.summary.metrics["no_answers_ms"] for run in design)
+        assert rows[name]["values"].get("no_answers_ms", 0) == pytest.approx(outage_ms)
+        assert not outage_ms or time_text(outage_ms, ROUGH) in rows[name]["texts"]["no_answers_ms"]
 
     for cell in (cell for row in shown_periods(designs).all_rows for cell in row.cells):
         assert all(statement.text.replace("\xa0", " ") in screen for statement in cell.statements), screen

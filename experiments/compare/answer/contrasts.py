@@ -5,12 +5,12 @@ Each function returns None if its number is missing, or would mislead.
 
 from collections.abc import Mapping, Sequence
 from statistics import median
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.finding import Quote
 from splitbrain.experiments.compare.answer.findings import is_shown_as_range, metric_texts
+from splitbrain.experiments.compare.answer.totals import LongestOutage, Totals
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, item_harm_of
 from splitbrain.experiments.compare.sides.pairing import BASELINE
@@ -20,20 +20,12 @@ from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.loss_proof import hides_losses
 from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.periods.totals import Totals
 from splitbrain.experiments.results.store.harms import Outage, Slot
 from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.text.plurals import counted
 
-NONE = "none"
 VERBS: Mapping[Slot, str] = {"failed": "fails", "refused": "refuses"}
 ITEM_VERBS = {"lost": "loses", "doubled": "doubles", "overwritten": "overwrites"}
-
-
-class _Outage(NamedTuple):
-    length_ms: float = 0
-    length: str = NONE  # `at least 2 s`
-    whom: str = ""  # `in eu`; empty for everyone
 
 
 def request_counts(slot: Slot, baseline: int, side: int) -> Quote | None:
@@ -49,7 +41,7 @@ def longest_outages(baseline: Totals, side: Totals) -> Quote | None:
 
     It can be compared if the same users have it on both sides, or if one side has none and no failures either.
     """
-    before, after = _longest_outage(baseline), _longest_outage(side)
+    before, after = baseline.longest or LongestOutage(), side.longest or LongestOutage()
     if baseline.longest and side.longest and before.whom == after.whom:
         clause = words.spaced("gives no answers", after.whom, f"for {after.length}, not {before.length}")
     elif side.longest and baseline.is_unharmed:
@@ -60,14 +52,6 @@ def longest_outages(baseline: Totals, side: Totals) -> Quote | None:
         return None
     title = words.spaced("longest without answers", before.whom or after.whom)
     return Quote(clause, title, before.length, after.length, before.length_ms, after.length_ms)
-
-
-def _longest_outage(totals: Totals) -> _Outage:
-    time = totals.longest
-    if time is None:
-        return _Outage()
-    length = words.spaced("at least" if time.lasts_to_end else "", time_text(time.whole_ms, ROUGH))
-    return _Outage(time.whole_ms, length, whom=words.whom(time.users, totals.users).as_receivers)
 
 
 def median_latencies(part: Comparison, letter: str) -> Quote | None:

@@ -7,18 +7,16 @@ alone decide whether there is a change, and in which direction.
 """
 
 from collections.abc import Iterator
-from functools import partial
 
 from splitbrain.experiments.compare.answer import contrasts
 from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.findings import findings_of
+from splitbrain.experiments.compare.answer.totals import Totals, totals_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users import measures
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.periods.totals import Totals, totals_of
-from splitbrain.experiments.results.store.derived import remembered_of_summaries
 
 LEAST_FACTOR = 1.2  # two numbers show a change only if one harm is more than this many times the other
 
@@ -73,12 +71,8 @@ def _runs_of(comparison: Comparison, part: Comparison, letter: str) -> list[Run]
 
 
 def totals_of_side(comparison: Comparison, part: Comparison, letter: str) -> Totals | None:
-    """What a side's users lacked in one part; None if its requests can't be read."""
-    runs = _runs_of(comparison, part, letter)
-    ids = tuple(summary.run for _, summary in runs)
-    if ids not in comparison.totals_cache:
-        comparison.totals_cache[ids] = remembered_of_summaries(runs, "totals", Totals | None, partial(totals_of, runs))
-    return comparison.totals_cache[ids]
+    """What a side's users lacked in one part; None if some run did not measure its requests."""
+    return totals_of(_runs_of(comparison, part, letter))
 
 
 def _shows_finding(quote: Quote, finding: Finding) -> bool:

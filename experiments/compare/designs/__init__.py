@@ -16,8 +16,8 @@ Files
     table.py          the table as data (values.py: its values and columns)
     notes.py          the lines below it (setting_notes.py: those that complete the names of designs)
     rows.py           a row for each design (cases.py: its runs under each failure)
-    columns.py        the columns for programs (case_values.py: the value of a case; worst_case.py: of the worst)
-    shown_columns.py  the columns that people see (time_served.py: one for closed loops)
+    columns.py        its columns (by_users.py: those that tell users apart)
+    case_values.py    the value of a case (worst_case.py: of a row's worst case)
     worst_seed.py     when a median is not enough
     best.py           the best values of a column (fewer_answers.py: the designs that merely look fast)
 

@@ -4,13 +4,13 @@ The best median wins, and so does any that reads the same. Notes count only besi
 had the harm: `0` beats `0 (worst 9 s)`, but `5 s` ties with `5 s (worst 9 s)`. Nothing is highlighted where that
 would mislead, and the second best then does not move up.
 
-A `Value` with a median of 5 s, the note `in eu` and a much worse seed has:
+A `Value` with a median of 5 s, the note `kill` and a much worse seed has:
 
     number      5000, in the unit of its column
     text        `5 s`
     worst       that seed, with the number 9000 and the text `9 s`
-    whole_note  `in eu; worst 9 s`
-    whole_text  `5 s (in eu; worst 9 s)`
+    whole_note  `kill; worst 9 s`
+    whole_text  `5 s (kill; worst 9 s)`
 """
 
 from collections.abc import Mapping, Sequence
@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.compare.designs.fewer_answers import answering_fewer
 from splitbrain.experiments.compare.designs.rows import DesignRow, indexes_by_point
-from splitbrain.experiments.compare.designs.values import SLOW, DesignColumn, Value
+from splitbrain.experiments.compare.designs.values import DesignColumn, Value
 from splitbrain.experiments.measure.metric_name import MetricName
 
 
@@ -44,7 +44,7 @@ def with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
 
 def favours_fewer_answers(column: DesignColumn) -> bool:
     """Whether a column covers only the answered requests, so that a design can look good by answering few."""
-    return column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_")
+    return MetricName.parse(column.name).metric.startswith("latency_")
 
 
 def _winners(rivals: Mapping[int, Value], column: DesignColumn, rows: Sequence[DesignRow]) -> list[int]:

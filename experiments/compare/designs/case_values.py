@@ -1,10 +1,10 @@
 """Reads one value of the table of designs from a case: the runs of one design under one failure, one for each seed.
 
-Outages, slowness and losses are read from the harms, seed by seed. A value is the median over all seeds.
+A value is the median over all seeds.
 """
 
-from collections.abc import Mapping, Sequence
-from math import ceil, inf
+from collections.abc import Sequence
+from math import ceil
 from statistics import median, median_high
 from typing import Protocol
 
@@ -15,13 +15,8 @@ from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses
-from splitbrain.experiments.results.harms.cells.medians import TopicHarms, median_count
+from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell
-from splitbrain.experiments.results.harms.cells.unanswered import (
-    TimeWithoutAnswers,
-    longest_outage,
-    longest_outage_of_run,
-)
 from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
@@ -29,13 +24,10 @@ from splitbrain.experiments.results.overview.check_results import (
     UNKNOWN,
     result_word,
 )
-from splitbrain.experiments.results.overview.metric_cells import refused_share
-from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
+from splitbrain.experiments.results.overview.readings import LOST
 from splitbrain.experiments.results.overview.results import results_by_check
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.lag import has_lag, lag_range
-from splitbrain.experiments.results.store.timeline import UserGroup
-from splitbrain.experiments.text.amounts import ROUGH, time_text
 
 NONE_FOUND = "none found"  # the text of a count of 0 that is only a lower bound
 RESULT_TEXTS = {
@@ -72,59 +64,11 @@ def metric_value(name: str, case: Case) -> Value:
     return _of_some_runs(value, len(seed_values), case)
 
 
-def refused_value(case: Case) -> Value:
-    """The share of requests that a service refused."""
-    seed_values = [SeedValue(summary, refused_share(summary)) for summary in case.summaries]
-    return _median_value(seed_values, _format_of(ANSWERED))
-
-
-def time_served_value(shares_by_run: Mapping[str, float | None], case: Case) -> Value:
-    """The share of time in which a closed loop was served. `shares_by_run` has it by the id of each run."""
-    seed_values = []
-    for summary in case.summaries:
-        if (share := shares_by_run[summary.run]) is not None:
-            seed_values.append(SeedValue(summary, share))
-    return _of_some_runs(_median_value(seed_values, _format_of(ANSWERED)), len(seed_values), case)
-
-
-def failed_value(case: Case) -> Value:
-    """The number of requests without an answer, sent or not. Unlike the cells, it includes the usual failures."""
-    seed_values = []
-    for summary in case.summaries:
-        metrics = summary.metrics
-        if ANSWERED in metrics:
-            requests = metrics.get("operations", 0) + metrics.get("unsent", 0)
-            seed_values.append(SeedValue(summary, round(requests * (1 - metrics[ANSWERED]))))
-    return _of_some_runs(_median_value(seed_values, _count_text), len(seed_values), case)
-
-
 def lacking_value(item: str, case: Case) -> Value:
     """How many items only some servers lack: the median of the runs that have any, as for a loss."""
     counts = [lacking.count for run in case.runs for lacking in run.impact.lacking if lacking.item == item]
     count = median_high(counts or [0])
     return _of_some_runs(Value(f"{count:,}", count), len(counts), case)
-
-
-def slow_value(case: Case) -> Value:
-    """The share of all requests that are in slow harms of open loops. A harm with a throughput is of a closed loop."""
-    seed_values = []
-    for run in case.runs:
-        slow = sum(harm.count for harm in case.harms_of(run) if harm.kind == "slow" and harm.throughput_ops_s is None)
-        # The share stays at most 1, and a run without requests has 0.
-        seed_values.append(SeedValue(run.summary, slow / max(1, slow, run.summary.metrics.get("operations", 0))))
-    return _median_value(seed_values, _format_of(STALE))  # another share that is often tiny
-
-
-def lowest_rate_value(case: Case) -> Value:
-    """The lowest throughput of a closed loop: the least of that during a harm, the usual one and the whole run's."""
-    seed_values = []
-    for run in case.runs:
-        harms = (harm for harm in case.harms_of(run) if harm.is_total or harm.kind == "slow")
-        rates_ops_s = [harm.throughput_ops_s for harm in harms if harm.throughput_ops_s is not None]
-        rates_ops_s += run.impact.usual_throughputs_ops_s.values()
-        if rates_ops_s:
-            seed_values.append(SeedValue(run.summary, min(*rates_ops_s, run.summary.metrics.get(THROUGHPUT, inf))))
-    return _median_value(seed_values, _format_of(THROUGHPUT))
 
 
 def _median_value(seed_values: Sequence[SeedValue], text_of: _Format) -> Value:
@@ -147,40 +91,9 @@ def _format_of(name: str) -> _Format:
     return lambda number, is_bound: bounded(metric_text(name, number), is_bound=is_bound)
 
 
-def _length_text(number: float, *, is_bound: bool) -> str:
-    return bounded(time_text(number, ROUGH) if number else "0 s", is_bound=is_bound)
-
-
 def _count_text(number: float, *, is_bound: bool) -> str:
     """As in a cell, a half is rounded up."""
     return f"at least {ceil(number):,}" if is_bound else f"{ceil(number):,}"
-
-
-def outage_value(case: Case) -> Value:
-    """The time without answers, under all steps together, of the users who had the most: `2.1 s (in eu, 3 bursts)`."""
-    seed_values, outages = [], []
-    for run in case.runs:
-        outage = longest_outage(case.harms_of(run)) if case.is_of_failure else longest_outage_of_run(run.impact)
-        if outage:
-            outages.append(outage)
-            seed_values.append(SeedValue(run.summary, outage.length_ms, outage.lasts_to_end))
-        elif run.impact.users:
-            seed_values.append(SeedValue(run.summary, 0))  # a run without users can't tell, and is left out
-
-    value = _median_value(seed_values, _length_text)
-    if value.number:
-        value = value.noted(_whom(outages, case.runs[0].impact.users))
-        bursts = median_count([len(outage.spans_ms) for outage in outages] + [0] * (len(seed_values) - len(outages)))
-        if bursts > 1:
-            value = value.noted(f"{bursts:,} bursts")
-    return _of_some_runs(value, len(seed_values), case)
-
-
-def _whom(outages: Sequence[TimeWithoutAnswers], everyone: Sequence[UserGroup]) -> str:
-    """The users of the middle outage, and the regions that other seeds have in their place: `in eu or us`."""
-    users = sorted(outages, key=lambda outage: outage.length_ms)[len(outages) // 2].users
-    others = [outage.users for outage in outages if not (outage.users <= users or users <= outage.users)]
-    return words.or_elsewhere(words.whom(users, everyone), others, everyone).as_receivers
 
 
 def losses_in(case: Case) -> dict[ItemHarm, TopicHarms]:

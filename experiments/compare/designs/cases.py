@@ -12,7 +12,6 @@ from splitbrain.experiments.results.harms.cells.matching import matched_rows
 from splitbrain.experiments.results.harms.cells.step_titles import titles_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import StoredRun, Summary
-from splitbrain.experiments.results.store.harms import Harm
 
 
 class Case(NamedTuple):
@@ -22,17 +21,10 @@ class Case(NamedTuple):
     is_calm: bool  # whether it is the case without a fault
     runs: Sequence[Run]
     at_the_end: DesignCell  # their checks and losses
-    is_of_failure: bool = False  # the side has another case without faults, which has the usual harms
 
     @property
     def summaries(self) -> list[Summary]:
         return [summary for _, summary in self.runs]
-
-    def harms_of(self, run: Run) -> tuple[Harm, ...]:
-        impact = run.impact
-        if not self.is_of_failure:
-            return *impact.start_harms, *impact.usual_harms, *impact.harms
-        return impact.harms if run.plan.chaos else (*impact.usual_harms, *impact.harms)
 
 
 def cases_by_letter(runs_by_letter: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
@@ -81,4 +73,4 @@ def _case_of_failure(runs: Sequence[Run]) -> Case:
     else:
         title = str(first_plan.variant)
         is_calm = not first_plan.chaos
-    return Case(title, is_calm, runs, at_the_end(runs), is_of_failure=True)
+    return Case(title, is_calm, runs, at_the_end(runs))

@@ -1,35 +1,42 @@
-"""Chooses the columns of the table of designs that the JSON and data frames have.
+"""Chooses the columns of the table of designs. Screens, the JSON, sheets and data frames all have these.
+
+A measured column has the name of a metric, and its median over the seeds.
 
 A row is one design. It has a *case* for each failure that it ran under (`cases.py`), and shows the value of its
 worst case. A *calm* case has no fault. Clients in a *closed loop* wait for each answer before they send again; those
 in an *open loop* send at a fixed rate.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 from splitbrain.experiments.compare.designs import case_values
 from splitbrain.experiments.compare.designs.best import with_best
+from splitbrain.experiments.compare.designs.by_users import by_users
+from splitbrain.experiments.compare.designs.case_values import lacking_value
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.fewer_answers import CLEAR_FACTOR
-from splitbrain.experiments.compare.designs.rows import DesignRow, has_scenarios, runs_in
-from splitbrain.experiments.compare.designs.values import NO_ANSWERS, SLOW, DesignColumn, Value
+from splitbrain.experiments.compare.designs.rows import DesignRow, has_blocks, has_scenarios, runs_in
+from splitbrain.experiments.compare.designs.values import NO_ANSWERS, REFUSED, SLOWEST, DesignColumn, Value
 from splitbrain.experiments.compare.designs.worst_case import worst_case_column
 from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.results.overview.check_results import other_expectations
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
+from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, P50, P99, STALE, THROUGHPUT
+from splitbrain.experiments.results.overview.results import TWO_LEADERS
 from splitbrain.experiments.results.store import StoredRun, Summary
 
-SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
-RELEASED_TITLES = {"failed": "failed", LOST: "lost writes"}  # only the JSON keeps them
-LEAST_SIDES_FOR_SLOWNESS = 5  # with fewer, the JSON has no columns on slowness, which scripts rely on
+SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99", SLOWEST: "slowest answer"}
+TIME_SERVED = "time served"
+SLOWEST_FACTOR = 2  # the p99 hides an answer that took more than this many times as long
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 
 
@@ -62,7 +69,7 @@ def _summaries_in(rows: Sequence[DesignRow]) -> list[Summary]:
 
 
 def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
-    """The metrics that the experiment's file names, then what the users got, then the anomalies. None comes twice."""
+    """The anomalies, then the metrics that the experiment's file names, then what the users got. None comes twice."""
     named_metrics = judged_metrics(runs_in(rows))
     named_columns = [metric_column(name, rows) for name in named_metrics]
     columns = list(named_columns)
@@ -70,53 +77,63 @@ def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
     # A metric and a loss may count the same anomaly under different names, so their numbers are compared.
     shown_counts = [column.numbers for column in named_columns if anomaly_of_metric(column.name)]
     columns += [column for column in anomaly_columns(rows) if column.numbers not in shown_counts]
-    return columns
+    if not has_scenarios(rows):
+        columns += _lacking_columns(rows)
+    return sorted(columns, key=lambda column: not _counts_anomalies(column))
+
+
+def _counts_anomalies(column: DesignColumn) -> bool:
+    return column.metric == LOST or anomaly_of_metric(column.name) is not None
 
 
 def _columns_of_users(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """What the users got: availability, outages and latency, and further columns where they tell something.
-
-    The argument `metric` only lends a column its unit, and the smallest change that matters.
-    """
+    """The availability, the latency, each kind of harm that some run has, and under faults the time without answers."""
     yield metric_column(ANSWERED, rows)
-    refused = worst_case_column("refused_share", "refused", rows, case_values.refused_value, metric=ANSWERED)
-    if refused.occurs:
-        yield refused
-    yield worst_case_column(NO_ANSWERS, "no answers", rows, case_values.outage_value, metric=OUTAGE)
+    for name in ("failed", REFUSED, NO_ANSWERS, STALE):
+        column = metric_column(name, rows)
+        if column.occurs or (name == NO_ANSWERS and has_blocks(rows)):
+            yield column
     yield metric_column(P50, rows)
     yield metric_column(P99, rows)
-    if _throughputs_differ(rows):
+    if has_blocks(rows) and any(map(_p99_hides_slow_answers, _summaries_in(rows))):
+        yield metric_column(SLOWEST, rows)
+    has_closed_loop = any(is_closed_loop(row.runs[0]) for row in rows)
+    if has_closed_loop or _rates_differ(rows):
         yield metric_column(THROUGHPUT, rows)
-    if len({row.letter for row in rows}) >= LEAST_SIDES_FOR_SLOWNESS:
-        yield from _slowness_columns(rows)
-    stale = metric_column(STALE, rows)
-    if stale.differs:
-        yield stale
+    yield from _two_leaders_column(rows)
+    if not has_blocks(rows):
+        yield from _grouped("usual latency", by_users(P50, rows), rows)
+        if has_closed_loop:
+            yield from _grouped("usual throughput", by_users(THROUGHPUT, rows, labels=("workload",)), rows)
 
 
-def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """Slowness under faults, for programs; screens have it in their blocks. A whole run's percentiles can hide it."""
-    slow = worst_case_column(SLOW, "slow", rows, case_values.slow_value, metric=ANSWERED)
-    if slow.occurs:
-        yield slow
-    impacts = [summary.impact for summary in _summaries_in(rows) if summary.impact]
-    if any(harm.throughput_ops_s is not None for impact in impacts for harm in impact.harms):
-        value_of = case_values.lowest_rate_value
-        yield worst_case_column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
+def _p99_hides_slow_answers(summary: Summary) -> bool:
+    """It does if they are fewer than 1% of the run's, as under a short fault, or in a closed loop that stalls."""
+    return summary.metrics.get(SLOWEST, 0) > SLOWEST_FACTOR * summary.metrics.get(P99, 0)
 
 
-def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False) -> DesignColumn:
+def _two_leaders_column(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """The time in which two servers believed that they led, if most seeds of some design have any."""
+    column = metric_column(TWO_LEADERS, rows)
+    if any(column.numbers):
+        yield column._replace(title="two leaders", values=tuple(value._replace(worst=None) for value in column.values))
+
+
+def _grouped(title: str, heads_by_name: Mapping[str, str], rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    for name, head in heads_by_name.items():
+        yield metric_column(name, rows)._replace(group=title, users=head)
+
+
+def metric_column(name: str, rows: Sequence[DesignRow]) -> DesignColumn:
     """A metric in each row's worst case, or in its calm case if it says what a design costs when nothing fails.
 
-    The metrics in OF_CALM_RUN are always such costs, and `is_cost` makes another one. If there are no calm cases to
-    read a cost from, it has the worst case too.
+    The metrics in OF_CALM_RUN are such costs. If some row has no calm case, a cost is of the worst case too.
     """
-    plans = [run.plan for run in runs_in(rows)]
-    title = SHORT_TITLES.get(name) or RELEASED_TITLES.get(name) or with_margin(title_of(name), name, plans)
+    title = _title(name, rows)
     better = metric_definition(name).better
     value_of = partial(case_values.metric_value, name)
     # A metric that is better in neither direction has no worst case.
-    prefers_calm = is_cost or not better or MetricName.parse(name).metric in OF_CALM_RUN
+    prefers_calm = not better or MetricName.parse(name).metric in OF_CALM_RUN
     if prefers_calm and has_scenarios(rows) and all(_calm_or_first_case(row).is_calm for row in rows):
         calm_rows = [row._replace(cases=[_calm_or_first_case(row)]) for row in rows]
         column = worst_case_column(name, f"{title} without a fault", calm_rows, value_of, better=better, metric=name)
@@ -125,11 +142,26 @@ def metric_column(name: str, rows: Sequence[DesignRow], *, is_cost: bool = False
     return worst_case_column(name, title, rows, value_of, better=better, metric=name)
 
 
-def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
-    """Whether the rows' throughputs differ enough to deserve a column."""
-    first_runs = [row.runs[0] for row in rows]
-    has_one_load = len({_load_of(run) for run in first_runs}) == 1
-    if has_one_load and not any(is_closed_loop(run) for run in first_runs):
+def _title(name: str, rows: Sequence[DesignRow]) -> str:
+    plans = [run.plan for run in runs_in(rows)]
+    if name == ANSWERED and has_only_closed_loops(plans):
+        return "lowest time served" if has_scenarios(rows) else TIME_SERVED
+    if name == ANSWERED and has_scenarios(rows):
+        return "lowest availability"
+    if name in SHORT_TITLES:
+        return SHORT_TITLES[name]
+    whole_title = with_margin(title_of(name), name, plans)
+    return whole_title.removeprefix("latency ") if name.startswith("latency_p") else whole_title
+
+
+def has_only_closed_loops(plans: Iterable[Plan]) -> bool:
+    """Whether the availability of some runs is a share of their time, and not of their requests."""
+    return not any(workload.is_open for plan in plans for workload in workloads_of(plan))
+
+
+def _rates_differ(rows: Sequence[DesignRow]) -> bool:
+    """Whether the throughputs of open loops differ enough to deserve a column."""
+    if len({_load_of(row.runs[0]) for row in rows}) == 1:
         return False  # the throughput would only repeat the availability, with the noise of arrivals
     values = [case_values.metric_value(THROUGHPUT, _calm_or_first_case(row)) for row in rows]
     rates_ops_s = [value.number for value in values if value.number is not None]
@@ -161,19 +193,30 @@ def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
             yield metric_column(anomaly.name, rows)
 
 
+def _lacking_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """What the final reads of only some servers lack. The blocks of scenarios have it in their cells."""
+    runs = [run for row in rows for run in row.cases[0].runs]
+    for item in dict.fromkeys(lacking.item for run in runs for lacking in run.impact.lacking):
+        values = tuple(lacking_value(item, row.cases[0]) for row in rows)
+        yield DesignColumn(f"lacking_{item}s", f"{item}s that some servers lack", values, better="lower", metric=LOST)
+
+
 def _columns_of_checks(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
+    """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps.
+
+    The number of a check or an expectation is the share of runs that fail it, so its name begins with `fails`.
+    """
     summaries = _summaries_in(rows)
     passed = passed_checks(rows)
     checks = dict.fromkeys(check for summary in summaries for check in summary.verdicts)
     for check in checks:
         if check not in passed:
-            title = f"check {check}"
-            column = worst_case_column(title, title, rows, partial(case_values.check_value, check))
+            value_of = partial(case_values.check_value, check)
+            column = worst_case_column(f"fails {check}", f"check {check}", rows, value_of)
             yield column._replace(kind="check", subject=check)
     for text in _failed_expectations(summaries):
         value_of = partial(case_values.expectation_value, text)
-        column = worst_case_column(f"expect {text}", expectation_words(text), rows, value_of)
+        column = worst_case_column(f"fails {text}", expectation_words(text), rows, value_of)
         yield column._replace(kind="expectation", subject=column.title)
     if any(summary.untested_steps for summary in summaries):
         yield worst_case_column("not tested", _untested_title(summaries), rows, case_values.untested_value)

@@ -10,9 +10,9 @@ from statistics import median
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.designs.rows import DesignRow, indexes_by_point
+from splitbrain.experiments.compare.designs.values import REFUSED
 from splitbrain.experiments.compare.metrics.unanswered import FAR_FEWER_SHARE, FEWER_SHARE, answers_too_few
 from splitbrain.experiments.define.plan.actors import workloads_of
-from splitbrain.experiments.results.overview.metric_cells import refused_share
 from splitbrain.experiments.results.overview.readings import ANSWERED, THROUGHPUT
 from splitbrain.experiments.results.store import Summary
 
@@ -92,7 +92,7 @@ def _has_fewer_answers(by_seed: _BySeed, other_by_seed: _BySeed, *, by_share: fl
 
 def _median_share_answered(summaries: Sequence[Summary]) -> float:
     """A refusal does not count as an answer here."""
-    return median(summary.metrics.get(ANSWERED, 1) - refused_share(summary) for summary in summaries)
+    return median(summary.metrics.get(ANSWERED, 1) - summary.metrics.get(REFUSED, 0) for summary in summaries)
 
 
 def _median_rate_ops_s(summaries: Sequence[Summary]) -> float:

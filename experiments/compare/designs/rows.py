@@ -73,6 +73,14 @@ def has_scenarios(rows: Iterable[DesignRow]) -> bool:
     return any(row.has_failures for row in rows)
 
 
+def has_blocks(rows: Sequence[DesignRow]) -> bool:
+    """Whether there is more to show than one period without a fault."""
+    if any(row.has_failures or row.point for row in rows):
+        return True
+    runs = (run for row in rows for run in row.case_runs)
+    return any(run.impact.disturbed_from_ms is not None or run.summary.untested_steps for run in runs)
+
+
 def indexes_by_point(rows: Sequence[DesignRow]) -> list[list[int]]:
     """For each point, the indexes of its rows. Only those compete with each other."""
     points = dict.fromkeys(row.point for row in rows)

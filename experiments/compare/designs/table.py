@@ -11,7 +11,6 @@ from splitbrain.experiments.compare.designs.columns import columns_of
 from splitbrain.experiments.compare.designs.notes import notes_of
 from splitbrain.experiments.compare.designs.rows import DesignRow, rows_of
 from splitbrain.experiments.compare.designs.setting_notes import setting_notes
-from splitbrain.experiments.compare.designs.shown_columns import TIME_SERVED, shown_columns
 from splitbrain.experiments.compare.designs.values import DesignColumn
 from splitbrain.experiments.compare.sides.settings import LACKING, Setting
 from splitbrain.experiments.compare.sides.titles import with_tag
@@ -32,19 +31,13 @@ class DesignTable(NamedTuple):
 
     rows: tuple[DesignRow, ...]  # in the order of their values, unless `sorted_by` has keys
     settings: tuple[Setting, ...]  # each has a value for each row
-    columns: tuple[DesignColumn, ...]  # for programs; each has a value for each row
-    shown: tuple[DesignColumn, ...] = ()  # for people
+    columns: tuple[DesignColumn, ...]  # each has a value for each row
     notes: tuple[str, ...] = ()  # the lines below the table: a legend, and doubts
     has_outcomes: bool = False  # whether people see them; against a baseline that nobody chose, they say little
     is_requested: bool = False  # whether the user chose the metrics
     sorted_by: Mapping[str, bool] = {}  # by the name of each key, whether it descends
     order_note: str = ""  # a line that names those keys
     setting_notes: tuple[str, ...] = ()  # those of the notes that complete the rows' titles
-
-    @property
-    def time_served(self) -> DesignColumn | None:
-        """The column of the time served; None if no row has a closed loop. It is not among the `columns`."""
-        return next((column for column in self.shown if column.name == TIME_SERVED), None)
 
     @property
     def short_names(self) -> ShortNames:
@@ -77,7 +70,6 @@ class DesignTable(NamedTuple):
             rows=chosen(self.rows),
             settings=tuple(setting._replace(values=chosen(setting.values)) for setting in self.settings),
             columns=tuple(column._replace(values=chosen(column.values)) for column in self.columns),
-            shown=tuple(column._replace(values=chosen(column.values)) for column in self.shown),
         )
 
     def to_json(self) -> dict[str, Any]:
@@ -103,7 +95,6 @@ class DesignTable(NamedTuple):
             "texts": {name: value.whole_text for name, value in values.items()},
             "best": [name for name, value in values.items() if value.is_best],
             "outcome": row.outcome,
-            TIME_SERVED: self.time_served.values[index].number if self.time_served else None,
         }
 
 
@@ -133,14 +124,12 @@ def design_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desi
         values = tuple(setting.values[index_of_side[row.letter]] for row in rows)
         settings.append(setting._replace(values=values))
 
-    columns = columns_of(rows, comparison.requested)
     has_outcomes = with_outcomes or comparison.is_baseline_chosen
     on_settings = setting_notes([row.title for row in rows], settings, names.usual)
     return DesignTable(
         rows=tuple(rows),
         settings=tuple(settings),
-        columns=tuple(columns),
-        shown=tuple(shown_columns(rows, columns, comparison.requested)),
+        columns=tuple(columns_of(rows, comparison.requested)),
         notes=(*on_settings, *notes_of(comparison, rows, has_outcomes=has_outcomes)),
         has_outcomes=has_outcomes,
         is_requested=bool(comparison.requested),

@@ -5,11 +5,9 @@ from typing import Literal, NamedTuple
 from splitbrain.experiments.measure.metric_titles import short_value
 from splitbrain.experiments.results.overview.readings import ANSWERED
 from splitbrain.experiments.results.store import Summary
-from splitbrain.experiments.text.amounts import share_text
+from splitbrain.experiments.text.amounts import ROUGH, share_text, time_text
 
-# The names of two columns that are no metrics.
-NO_ANSWERS = "no_answers_ms"
-SLOW = "slow_share"
+NO_ANSWERS, REFUSED, SLOWEST = "no_answers_ms", "refused_share", "latency_max_ms"
 
 
 class SeedValue(NamedTuple):
@@ -33,7 +31,7 @@ class Value(NamedTuple):
 
     text: str = ""  # `131 ms`; empty if the side has no value
     number: float | None = None  # in the unit of its column
-    note: str = ""  # for the JSON: `in eu`, `2 of 5 runs`, `machine down`
+    note: str = ""  # for the JSON: `2 of 5 runs`, `machine down`
     in_runs: str = ""  # `in 2/5 runs`, if only some runs have the value, the loss or the result
     seed_values: tuple[SeedValue, ...] = ()
     is_bound: bool = False  # the true value may be larger
@@ -52,7 +50,7 @@ class Value(NamedTuple):
 
     @property
     def whole_note(self) -> str:
-        """The note, and the worst seed: `in eu; worst 9 s`."""
+        """The note, and the worst seed: `machine down; worst 9 s`."""
         if self.worst is None:
             return self.note
         worst = f"worst {self.worst.value.text}"
@@ -72,17 +70,18 @@ class Value(NamedTuple):
 
 
 class DesignColumn(NamedTuple):
-    """A metric, a harm or a check, with a value for each row."""
+    """A metric, a check or an expectation, with a value for each row."""
 
-    name: str  # in JSON and data frames: a metric's, or else such as `no_answers_ms` or `check linearizable`
+    name: str  # in JSON, sheets and data frames: a metric's, or else such as `fails linearizable`
     title: str
     values: tuple[Value, ...]
     better: Literal["higher", "lower", ""] = ""
     metric: str = ""  # the metric whose unit its numbers have; empty if they can't be drawn in a chart
     is_calm: bool = False  # under scenarios: whether it has the values of the runs without a fault
-    is_named: bool = False  # whether the file expects, claims or defines its metric
     kind: Literal["measured", "check", "expectation"] = "measured"
     subject: str = ""  # its title in short: without `check`, or `without a fault`
+    group: str = ""  # the title that it shares with the columns of its metric for other users
+    users: str = ""  # its head below that title: `eu reads`
 
     @property
     def numbers(self) -> list[float | None]:
@@ -98,14 +97,11 @@ class DesignColumn(NamedTuple):
         """Whether it is above 0 in any run."""
         return any(value.number or value.worst for value in self.values)
 
-    @property
-    def differs(self) -> bool:
-        """Whether the rows that have a value don't all show the same text."""
-        return len({value.whole_text for value in self.values if value.text}) > 1
-
 
 def metric_text(name: str, number: float) -> str:
     """A metric's value with its unit. Availabilities often differ by less than 0.01, so they get a decimal."""
     if name == ANSWERED:
         return share_text(number, digits=3, keeps_zeros=True)
+    if name == NO_ANSWERS:  # as in the blocks
+        return time_text(number, ROUGH) if number else "0 s"
     return short_value(name, number)

@@ -30,7 +30,6 @@ One cell:
   causes.py      why requests failed or waited, and what the cluster lacked
   cell.py        all of these, for a period or for a scenario
   measures.py    its plain numbers, for a block
-  totals.py      those of whole runs, for the verdict's sentence
 
 table.py has a row for each period, and a cell for each design.
 """

@@ -9,7 +9,6 @@ from itertools import combinations
 from math import isclose
 from statistics import median
 
-from splitbrain.experiments.compare.designs.shown_columns import FAILED
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
 from splitbrain.experiments.results.harms.cells.words import spaced
@@ -21,7 +20,7 @@ from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.blocks.block import ZERO, Entry, Group, count_entry
 from splitbrain.experiments.views.blocks.by_users import Design, clients_and_deliveries, column_of, split, users_of
 
-NO_ANSWERS = "no_answers"
+FAILED, NO_ANSWERS = "failed_requests", "no_answers"
 ALIKE_SHARE = 0.2  # users share a column if their times without answers differ by at most this share of the longer
 
 

@@ -3,7 +3,6 @@
 A *criterion* is one such thing. The *drawing* is the table as people see it, a `Block` that `whole_runs` makes. It has
 some columns that the table lacks, such as those of the worst seeds.
 
-The table has two sets of columns, which overlap: `shown` for people, and `columns` for programs. Both can be sorted by.
 In the drawing, a *group* is the columns under one title, and each of them has a *head* below that title:
 
        worst seed        the title of the group
@@ -30,7 +29,6 @@ from splitbrain.experiments.results.overview.readings import ANSWERED, P50, P99
 from splitbrain.experiments.results.store.listed_plans import no_such_name
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.blocks.block import Block, Column, Group
-from splitbrain.experiments.views.blocks.usual import USUAL_LATENCY, USUAL_THROUGHPUT
 from splitbrain.experiments.views.designs.whole_runs import OUTCOME, WORST_SEED
 
 # The best outcome sorts first.
@@ -81,9 +79,7 @@ def criteria_of(table: DesignTable, drawn: Block) -> dict[str, Criterion]:
 
     If two claim the same word, a name wins over a title, and a title over a heading in the drawing.
     """
-    # `shown` wins over `columns`, so that people sort by what they see. Under scenarios both have a p99: in `shown` it
-    # is the one without a fault, and in `columns` the worst one.
-    of_table = [_of_column(column) for column in (*table.shown, *table.columns)]
+    of_table = [_of_column(column) for column in table.columns]
     of_table += [_of_setting(setting.path, setting.title, setting.values) for setting in table.settings]
     of_table += [*_of_results(table), *_of_list_command(table.rows)]
     criteria: dict[str, Criterion] = {}
@@ -154,7 +150,7 @@ def _of_results(table: DesignTable) -> Iterator[Criterion]:
     for kind in ("check", "expectation"):
         counts = []
         for index in range(len(table.rows)):
-            values = [column.values[index] for column in table.shown if column.kind == kind]
+            values = [column.values[index] for column in table.columns if column.kind == kind]
             failing = sum(value.is_bad for value in values)
             unknown = sum(value.number is None for value in values)
             counts.append(_ResultCounts(failing, unknown))
@@ -178,11 +174,11 @@ def _of_list_command(rows: Sequence[DesignRow]) -> Iterator[Criterion]:
 
 def _of_drawing(table: DesignTable, drawn: Block) -> Iterator[tuple[str, Criterion]]:
     """Each column that the drawing has at any width, with its heading."""
-    shown = {column.name: column for column in table.shown}
+    by_name = {column.name: column for column in table.columns}
     for group in drawn.groups:
         for form in group.forms:
             for column in form.columns:
-                yield _heading(form, column), _of_drawn_column(form, column, source=shown.get(column.name))
+                yield _heading(form, column), _of_drawn_column(form, column, source=by_name.get(column.name))
 
 
 def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) -> Criterion:
@@ -190,13 +186,7 @@ def _of_drawn_column(group: Group, column: Column, source: DesignColumn | None) 
     heading = _heading(group, column)
     numbers = [entry.number for entry in column.entries]
     if source is None:
-        return Criterion(
-            heading,
-            heading,
-            numbers,
-            is_higher_better=group.name == USUAL_THROUGHPUT,
-            favours_fewer_answers=group.name == USUAL_LATENCY,
-        )
+        return Criterion(heading, heading, numbers)
     if group.name != WORST_SEED:
         return _of_column(source)
     # A worst seed is blank if it is much like the median, so such a row is sorted by its median.

@@ -11,7 +11,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.columns import anomaly_columns, columns_of
 from splitbrain.experiments.compare.designs.fewer_answers import tiers_by_answers
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
-from splitbrain.experiments.compare.designs.values import DesignColumn
+from splitbrain.experiments.compare.designs.values import REFUSED, DesignColumn
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, THROUGHPUT
 from splitbrain.experiments.text.lists import listed
@@ -23,7 +23,7 @@ from splitbrain.experiments.views.designs.whole_runs import OUTCOME
 
 MOST_NAMED = 3  # designs in the note on the order
 FEWER_ANSWERS = "in latency, a design that answers clearly fewer requests than another ranks below it"
-OF_ANSWERS = (ANSWERED, "refused_share", THROUGHPUT)  # the columns that show who answers fewer
+OF_ANSWERS = (ANSWERED, REFUSED, THROUGHPUT)  # the columns that show who answers fewer
 
 
 class Orders:
@@ -94,7 +94,7 @@ def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:
             if column.name in OF_ANSWERS:
                 table = _with_column(table, column)
     table = table._replace(
-        shown=_without_repeated_losses([*_hidden_losses(table), *table.shown], kept=sorted_by),
+        columns=_without_repeated_losses([*_hidden_losses(table), *table.columns], kept=sorted_by),
         has_outcomes=table.has_outcomes or OUTCOME in sorted_by,
         sorted_by=sorted_by,
         order_note=orders.note(keys),
@@ -104,17 +104,15 @@ def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:
 
 def failures_by_row(table: DesignTable) -> list[list[str]]:
     """For each row the titles of its failed checks, losses and missed expectations."""
-    columns = [*_hidden_losses(table), *table.shown]
+    columns = [*_hidden_losses(table), *table.columns]
     return [[column.title for column in columns if column.values[index].is_bad] for index in range(len(table.rows))]
 
 
 def _with_column(table: DesignTable, column: DesignColumn) -> DesignTable:
-    """The table with a column that it is sorted by, if it does not show that yet. The JSON then has it too."""
-    if all(other.name != column.name for other in table.shown):
-        table = table._replace(shown=(*table.shown, column))
-        if all(other.name != column.name for other in table.columns):
-            table = table._replace(columns=(*table.columns, column))
-    return table
+    """The table with a column that it is sorted by, if it does not have that yet."""
+    if any(other.name == column.name for other in table.columns):
+        return table
+    return table._replace(columns=(*table.columns, column))
 
 
 def _without_repeated_losses(columns: Sequence[DesignColumn], *, kept: Collection[str]) -> tuple[DesignColumn, ...]:
@@ -138,6 +136,6 @@ def _hidden_losses(table: DesignTable) -> list[DesignColumn]:
     """
     if not table.is_requested and not any(map(anomaly_of_metric, table.sorted_by)):
         return []
-    shown = {column.name for column in table.shown}
+    shown = {column.name for column in table.columns}
     hidden = [column for column in anomaly_columns(table.rows) if column.name not in shown]
     return [column for column in hidden if any(value.is_bad for value in column.values)]

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from rich.text import Text
 
-from splitbrain.experiments.compare.designs.rows import has_scenarios
+from splitbrain.experiments.compare.designs.rows import has_blocks, has_scenarios
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.views.blocks.block import Block
 from splitbrain.experiments.views.blocks.lines import block_lines
@@ -14,8 +14,6 @@ from splitbrain.experiments.views.designs.absent_harms import absent_harms_line
 from splitbrain.experiments.views.designs.blocks import (
     DesignHarms,
     harms_by_period,
-    harms_by_step,
-    released_blocks,
     remembered_blocks,
     shown_blocks,
 )
@@ -81,49 +79,31 @@ def design_screen(table: DesignTable) -> DesignScreen:
     """The screen of a table. It has no blocks without faults, or if the user chose the metrics."""
     table = table.with_tags()
     blocks, notes = _counted(table)
+    drawn = drawn_table(table)
     if table.is_requested:
         blocks, notes = [], [note for note in notes if note != WORST_PLACES]
-    if _has_steps(table):
-        drawn = drawn_table(table)
-    else:
-        blocks, drawn = [], _with_calm_columns(table, blocks)
+    elif blocks and not has_blocks(table.rows):
+        # The table has the numbers of the only period, but not what its block says in words.
+        drawn = drawn._replace(remarks=blocks[0].remarks, doubts=blocks[0].doubts)
+        blocks = []
     return DesignScreen(blocks, drawn, [*notes, *table.notes], table.order_note, tuple(table.sorted_by))
 
 
 def drawn_table(table: DesignTable) -> Block:
-    """The `table` of its `design_screen`. That takes no request of a run with faults, unlike the blocks."""
+    """The columns of the `table` of its `design_screen`. They take no request of a run, unlike the blocks."""
     table = table.with_tags()
-    if not _has_steps(table):
-        return _with_calm_columns(table, _counted(table).blocks)
+    if not has_blocks(table.rows):
+        return whole_runs(table)
     return whole_runs(table, ALL_SCENARIOS if has_scenarios(table.rows) else WHOLE_RUNS)
 
 
 def _counted(table: DesignTable) -> _Counted:
-    """The blocks of the periods, or without faults the one whose columns the table takes over."""
-
     def count() -> _Counted:
-        if _has_steps(table):
-            all_harms = harms_by_period(table)
-            blocks = [block for harms in all_harms for block in shown_blocks(harms)]
-        else:
-            all_harms = harms_by_step(table)
-            blocks = released_blocks(all_harms[0])
+        all_harms = harms_by_period(table)
+        blocks = [block for harms in all_harms for block in shown_blocks(harms)]
         return _Counted(blocks, _notes_on_blocks(all_harms))
 
     return remembered_blocks(table, "screen", _Counted, count)
-
-
-def _has_steps(table: DesignTable) -> bool:
-    """Whether there is more to show than one block without a fault."""
-    if any(row.has_failures or row.point for row in table.rows):
-        return True
-    runs = (run for row in table.rows for run in row.case_runs)
-    return any(run.impact.disturbed_from_ms is not None or run.summary.untested_steps for run in runs)
-
-
-def _with_calm_columns(table: DesignTable, blocks: Sequence[Block]) -> Block:
-    """The table takes over the columns of the only block, unless the user chose the metrics."""
-    return whole_runs(table, calm=blocks[0] if blocks and not table.is_requested else None)
 
 
 def _notes_on_blocks(all_harms: Sequence[DesignHarms]) -> list[str]:

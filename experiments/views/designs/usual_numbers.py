@@ -5,7 +5,8 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.answer.findings import is_shown_as_range, judged_texts, judged_title, metric_texts
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
-from splitbrain.experiments.compare.designs import time_served
+from splitbrain.experiments.compare.designs.columns import TIME_SERVED, has_only_closed_loops
+from splitbrain.experiments.compare.designs.values import REFUSED
 from splitbrain.experiments.compare.designs.worst_seed import is_set_by_arrivals, worst_seed_text
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.users.measures import ANSWERED, SERVED
@@ -13,7 +14,7 @@ from splitbrain.experiments.compare.words import change, excludes_no_change
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL, as_in_cells
+from splitbrain.experiments.results.overview.readings import ELECTIONS, STALE, USUAL
 from splitbrain.experiments.results.overview.results import TWO_LEADERS
 from splitbrain.experiments.results.store import StoredRun
 
@@ -44,14 +45,10 @@ def usual_numbers(
     adds_named = with_named and len(parts) == 1
     where = f" ({part.point_title})" if len(parts) > 1 else ""
     metric_names = _usual_metrics(part)
-    rows = []
-    if served := _time_served_row(part):
-        rows.append(served._replace(title=served.title + where))
-        replaced = time_served.replaced_metrics(_matched_runs(part))
-        metric_names = [name for name in metric_names if name not in replaced]
     if adds_named:
         metric_names += part.named
 
+    rows = []
     for name in dict.fromkeys(metric_names):
         if row := _row_of_metric(comparison, part, name):
             rows.append(row._replace(title=row.title + where))
@@ -63,14 +60,14 @@ def usual_numbers(
 
 
 def _lowest_availability(comparison: Comparison, parts: Sequence[Comparison]) -> Iterator[NumberRow]:
-    """Nothing if that is the first part's. For closed loops it is the time served."""
+    """Nothing if that is the first part's."""
 
     def lowest(part: Comparison) -> float:
         shares = [share for row in part.metrics if row.name == ANSWERED.metric for share in (row.a, row.b)]
         return min((share for share in shares if share is not None), default=1)
 
     worst = min(parts, key=lowest)
-    if worst is not parts[0] and (row := _time_served_row(worst) or _row_of_metric(comparison, worst, ANSWERED.metric)):
+    if worst is not parts[0] and (row := _row_of_metric(comparison, worst, ANSWERED.metric)):
         yield row._replace(title=f"{row.title} ({worst.point_title})")
 
 
@@ -81,16 +78,7 @@ def _usual_metrics(part: Comparison) -> list[str]:
     occurring = {row.name for row in part.metrics if row.a or row.b}
     names = [name for name in USUAL if name != ELECTIONS or name in occurring]
     names += [name for name in (STALE, TWO_LEADERS) if name in occurring]
-    return as_in_cells(names, (run.summary for run in _matched_runs(part)))
-
-
-def _time_served_row(part: Comparison) -> NumberRow | None:
-    """None unless a side has a closed loop."""
-    texts: dict[str, str] = {}
-    for letter, pair in part.matched.items():
-        texts |= {BASELINE: time_served.time_served_text(pair.a), letter: time_served.time_served_text(pair.b)}
-    known_texts = {letter: text for letter, text in texts.items() if text}
-    return NumberRow(SERVED.title, time_served.TITLE, known_texts) if known_texts else None
+    return names
 
 
 def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> NumberRow | None:
@@ -110,6 +98,8 @@ def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> Numbe
 
     subject = title_of(row.name)
     title = with_margin(subject, name, plans_of(comparison))
+    if name == ANSWERED.metric and has_only_closed_loops(plans_of(comparison)):
+        subject, title = SERVED.title, TIME_SERVED
     if name == ANSWERED.metric and _has_refusals(part):
         title += ", with refusals"  # this metric counts a refusal as an answer, which the verdict does not
     return NumberRow(subject, title, texts)
@@ -127,7 +117,7 @@ def _matched_runs(part: Comparison) -> list[StoredRun]:
 
 
 def _has_refusals(part: Comparison) -> bool:
-    return any(run.summary and run.summary.effects and run.summary.effects.refused for run in _matched_runs(part))
+    return any(run.summary and run.summary.metrics.get(REFUSED) for run in _matched_runs(part))
 
 
 def _rows_of_checks(part: Comparison, *, has_cells: bool) -> Iterator[NumberRow]:

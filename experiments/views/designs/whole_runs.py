@@ -5,10 +5,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from splitbrain.experiments.compare.answer.clauses import NO_VALUE
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.compare.designs.values import NO_ANSWERS, DesignColumn, Value
-from splitbrain.experiments.results.overview.readings import P50, STALE, THROUGHPUT
-from splitbrain.experiments.views.blocks import failures
-from splitbrain.experiments.views.blocks.answers import STALE_READS
+from splitbrain.experiments.compare.designs.values import DesignColumn, Value
 from splitbrain.experiments.views.blocks.block import (
     BLANK,
     Block,
@@ -19,7 +16,6 @@ from splitbrain.experiments.views.blocks.block import (
     results_group,
     single_column,
 )
-from splitbrain.experiments.views.blocks.usual import USUAL_LATENCY, USUAL_THROUGHPUT
 from splitbrain.experiments.views.tables.table import CALM
 
 OUTCOME = "outcome"
@@ -27,37 +23,29 @@ WORST_SEED = "worst seed"
 OUTCOME_TEXTS = {"trade": "trade-off"}  # where screens have another word than the JSON
 RUNS_KEPT = "runs kept"
 OUTCOME_STYLES: Mapping[str, Style] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
-# For a group of the block without a fault, the table's column that shows the same thing. Both are given by name.
-COUNTERPARTS = {USUAL_LATENCY: P50, USUAL_THROUGHPUT: THROUGHPUT, failures.NO_ANSWERS: NO_ANSWERS, STALE_READS: STALE}
 
 
-def whole_runs(table: DesignTable, title: str = "", *, calm: Block | None = None) -> Block:
-    """The failed checks, losses and metrics of each row; then its outcome, and the settings that its name lacks.
-
-    Args:
-        calm: the block without a fault, if it is not shown itself. The table then takes over what it adds.
-    """
-    columns = [column for column in table.shown if column.kind == "measured"]
-    measured = list(_measured_groups(columns))
-    main_groups = [*_results(table, "check"), *measured, *_results(table, "expectation"), *_outcomes(table)]
-    if calm:
-        named = {column.name for column in columns if column.is_named}
-        main_groups = _with_calm(main_groups, calm.groups, named={*named, *table.sorted_by})
-        # A column that a group of the calm block has replaced gets no worst seed.
-        columns = [column for column in columns if any(group.name == column.name for group in main_groups)]
-    main_groups = [*_runs_kept(table), *main_groups]
+def whole_runs(table: DesignTable, title: str = "") -> Block:
+    """The failed checks, losses and metrics of each row; then its outcome, and the settings that its name lacks."""
+    columns = [column for column in table.columns if column.kind == "measured"]
+    of_everyone = [column for column in columns if not column.users]
+    main_groups = [
+        *_runs_kept(table),
+        *_results(table, "check"),
+        *_measured_groups(of_everyone),
+        *_results(table, "expectation"),
+        *_outcomes(table),
+    ]
     corner, names = table.short_names
     designs = [f"{row.point}: {name}" if row.point else name for row, name in zip(table.rows, names, strict=True)]
     return Block(
         title=title,
         designs=tuple(designs),
-        groups=(*main_groups, *_worst_seeds(columns), *_settings(table)),
+        groups=(*main_groups, *_groups_by_users(columns), *_worst_seeds(of_everyone), *_settings(table)),
         words=("",) * len(designs),
-        remarks=calm.remarks if calm else (),
-        doubts=calm.doubts if calm else (),
         corner=corner,
         merges_rows=False,
-        together=0 if calm else len(main_groups),  # the calm block's groups may need a band of their own
+        together=len(main_groups),
     )
 
 
@@ -100,6 +88,17 @@ def _measured_groups(columns: Sequence[DesignColumn]) -> Iterator[Group]:
         yield Group(CALM, CALM, tuple(of_calm))
 
 
+def _groups_by_users(columns: Sequence[DesignColumn]) -> Iterator[Group]:
+    """A group for each metric that has columns for different users."""
+    by_group: dict[str, list[Column]] = {}
+    for column in columns:
+        if column.users:
+            entries = tuple(map(_entry, column.values))
+            by_group.setdefault(column.group, []).append(Column(column.users, entries, column.name))
+    for title, of_group in by_group.items():
+        yield Group(title, title, tuple(of_group))
+
+
 def _worst_seeds(columns: Sequence[DesignColumn]) -> Iterator[Group]:
     """The values of the seeds that are worse than the median by a change that matters."""
     of_worst = []
@@ -124,27 +123,9 @@ def _entry(value: Value) -> Entry:
     return entry.followed_by(value.in_runs)
 
 
-def _with_calm(of_table: Sequence[Group], of_calm: Sequence[Group], *, named: Collection[str]) -> list[Group]:
-    """The table's groups, followed by those of the block without a fault that the table lacks.
-
-    If both have a group on the same thing, the table's stays, unless the block's tells users apart. That one then takes
-    its place, or is added if the metric is `named` by the file or by `--sort`.
-    """
-    groups = {group.name: group for group in of_table}
-    for group in of_calm:
-        counterpart = COUNTERPARTS.get(group.name, group.name)
-        if counterpart in groups and not group.is_by_users:
-            continue
-        if counterpart in named:
-            groups[group.name] = group
-        else:
-            groups[counterpart] = group
-    return list(groups.values())
-
-
 def _results(table: DesignTable, kind: str) -> Iterator[Group]:
     """The group of the checks that some run does not pass, or of such expectations. `kind` says which."""
-    if columns := [_column_in_group(column) for column in table.shown if column.kind == kind]:
+    if columns := [_column_in_group(column) for column in table.columns if column.kind == kind]:
         passing = [index for index, row in enumerate(table.rows) if _all_pass(row, kind)]
         yield results_group(kind, columns, passing=passing)
 

@@ -9,8 +9,6 @@ from splitbrain.experiments.compare.designs.values import DesignColumn
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.sides.settings import LACKING, Setting, differing_settings
 from splitbrain.experiments.compare.sides.setups import Setup, code_of
-from splitbrain.experiments.measure.metric_name import MetricName
-from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.setting_columns import Column, setting_columns, with_free_names
@@ -38,7 +36,7 @@ def run_columns(store: Path, runs: Sequence[Entry], *, for_sheet: bool) -> list[
 
 
 def design_columns(table: DesignTable, *, for_sheet: bool) -> list[Column]:
-    """The table of designs, with the numbers that `compare --json` has."""
+    """The table of designs, with the names and the numbers that `compare --json` has."""
     rows = table.rows
     names = [Column("design", "VARCHAR", [row.title for row in rows])]
     if any(row.point for row in rows):
@@ -50,11 +48,11 @@ def design_columns(table: DesignTable, *, for_sheet: bool) -> list[Column]:
         Column("runs_filtered_out", "BIGINT", [row.filtered_out for row in rows]),
         Column("seeds", "BIGINT", [row.seeds for row in rows]),
         Column("outcome", "VARCHAR", [row.outcome for row in rows]),
-        Column("failed", "VARCHAR", ["; ".join(_failures(usual, index)) or None for index in range(len(rows))]),
+        Column("failures", "VARCHAR", ["; ".join(_failures(usual, index)) or None for index in range(len(rows))]),
     ]
-    for column in (*table.columns, *filter(None, [table.time_served])):
+    for column in table.columns:
         if column.name != "seeds":
-            results.append(Column(_name_with_unit(column), "DOUBLE", column.numbers))
+            results.append(Column(column.name, "DOUBLE", column.numbers))
     settings = _of_settings(table.settings, for_sheet=for_sheet)
     return [*names, *with_free_names(settings, (column.name for column in (*names, *results))), *results]
 
@@ -71,14 +69,5 @@ def _failures(columns: Sequence[DesignColumn], row: int) -> Iterator[str]:
         value = column.values[row]
         # A metric that the file names stands in for the column of the loss that it counts.
         if value.is_bad or (anomaly_of_metric(column.name) and (value.number or value.worst)):
-            yield f"{column.name}: {value.whole_text}"
-
-
-def _name_with_unit(column: DesignColumn) -> str:
-    """Most names end in their unit already, and counts need none."""
-    if column.kind != "measured":
-        return f"{column.name} failed_share"
-    metric = MetricName.parse(column.name).metric
-    if metric in METRICS and METRICS[metric].unit == "share" and not metric.endswith("_share"):
-        return f"{metric}_share{column.name.removeprefix(metric)}"
-    return column.name
+            subject = column.name if column.kind == "measured" else column.title
+            yield f"{subject}: {value.whole_text}"

@@ -37,8 +37,6 @@ def design_frame(table: DesignTable) -> pandas.DataFrame:
         columns[setting.path] = _setting_column(setting, is_number=_is_number(setting.path, planned))
     for column in table.columns:
         columns[column.name] = pandas.Series(column.numbers, dtype=float)
-    if served := table.time_served:
-        columns[served.name] = pandas.Series(served.numbers, dtype=float)
     columns["outcome"] = [row.outcome for row in table.rows]
     return pandas.DataFrame(columns)
 

@@ -27,7 +27,9 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
     Args:
         pages: id of a run -> the address of its page, for those that have one.
     """
-    columns = [column for column in table.shown if column.metric and any(value.seed_values for value in column.values)]
+    columns = [
+        column for column in table.columns if column.metric and any(value.seed_values for value in column.values)
+    ]
     axes = _axes(table)
     if all(row.seeds == 1 for row in table.rows):  # a chart by design would then only repeat the table
         axes = [lines for lines in axes if lines.setting.path]

@@ -1,13 +1,9 @@
-"""The numbers that a sentence takes from the whole runs of two sides. All times are in seconds."""
-
-from pathlib import Path
-from tempfile import TemporaryDirectory
+"""The numbers that a sentence takes from the whole runs of two sides."""
 
 import pytest
 from msgspec.structs import replace
 from support.stores import made_harms
 from support.stores.compared_runs import compared, stored
-from support.stores.made_evidence import BOTH, END_S, EU, USERS, Hit, Step, made, outage, span
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.contrasts import failover_times, median_latencies
@@ -15,79 +11,71 @@ from splitbrain.experiments.compare.answer.finding import Finding, Quote
 from splitbrain.experiments.compare.answer.quotes import _quote, _shows_finding
 from splitbrain.experiments.compare.users.measures import ANSWERED, DOWNTIME, FAILED, MEDIAN, REFUSED, SERVED, TAIL
 from splitbrain.experiments.compare.users.user_changes import Certainty
-from splitbrain.experiments.measure.users.constants import DELIVERY
-from splitbrain.experiments.measure.users.constants import REFUSED as REFUSAL
-from splitbrain.experiments.measure.users.windows import FaultSpan
-from splitbrain.experiments.results.harms.evidence.evidence import Planned
-from splitbrain.experiments.results.harms.evidence.file import write_evidence
-from splitbrain.experiments.results.store.harms import VERSION
+from splitbrain.experiments.results.store.harms import VERSION, Impact
+from splitbrain.experiments.results.store.timeline import UserGroup
 
-FAULT = Step(10, 20)
-REFUSALS = Hit(15, 17, "refused", every=5)
+USERS = tuple(UserGroup(region, "register", "read") for region in ("eu", "us"))
+OUTAGE = "longest_outage_ms"
 
 
-def counted(*hits, steps=(FAULT,), **facts):
-    """The evidence and the impact of a run with 50 requests a second, of which these hits harm some."""
-    errors = ("", "unavailable", f"{REFUSAL}busy")
-    evidence = made(steps, [hit for hit in hits if hit is not REFUSALS], errors=errors, **facts)
-    if REFUSALS in hits:
-        during = evidence.requests.of(BOTH, span(REFUSALS.begin_s, REFUSALS.end_s))
-        evidence.requests.errors[during[:: REFUSALS.every]] = len(errors) - 1
-    outages = []
-    for hit in hits:
-        if hit.slot == "failed" and hit.every == 1:
-            who = tuple(USERS[index] for index in hit.users)
-            outages.append(made_harms.harm(who=who, is_total=True, spans_ms=((hit.begin_s * 1e3, hit.end_s * 1e3),)))
-    return evidence, replace(made_harms.run(*outages).impact, version=VERSION)
+def measured(*, eu_s=0, us_s=0, failed=0, refused=0, **more):
+    """The metrics of a run of 1,000 requests, with the longest outage of each region."""
+    return {
+        "operations": 990,
+        "unsent": 10,
+        "failed": failed,
+        "refused_share": refused / 1_000,
+        OUTAGE: 1_000 * max(eu_s, us_s),
+        f"{OUTAGE}[region=eu,op=read]": 1_000 * eu_s,
+        f"{OUTAGE}[region=us,op=read]": 1_000 * us_s,
+        **more,
+    }
+
+
+def down(seconds, **more):
+    """A run in which all users have an outage, and 50 requests fail in each of its seconds."""
+    return measured(eu_s=seconds, us_s=seconds, failed=round(50 * seconds), **more)
+
+
+def down_in_eu(seconds):
+    return measured(eu_s=seconds, failed=25 * seconds)
 
 
 def finding(measure, word="worse"):
     return Finding(word, Certainty.SURE, "users", measure.name, measure.title, {}, (1, 2), measure=measure)
 
 
-def written(folder, runs, p50_ms):
-    """A side whose requests are in this folder. A run without evidence has lost them."""
-    stored_runs = []
-    for seed, (evidence, impact) in enumerate(runs, 1):
-        of_run = folder / str(seed)
-        of_run.mkdir(parents=True)
-        if evidence:
-            write_evidence(of_run, evidence)
-        stored_runs.append(stored(seed, {MEDIAN.metric: p50_ms}, dir=str(of_run), impact=impact))
-    return Runs(folder.name, stored_runs)
+def side_of(name, runs, p50_ms):
+    impact = Impact(users=USERS, version=VERSION)
+    with_median = (metrics | {MEDIAN.metric: p50_ms} for metrics in runs)
+    return Runs(name, [stored(seed, metrics, impact=impact) for seed, metrics in enumerate(with_median, 1)])
 
 
 def quote(measure, baseline, side, *, word="worse", **fields):
     """The quote for a finding on two sides with these runs. The side's median latency is 9 ms, not 5 ms."""
-    with TemporaryDirectory() as folder:
-        sides = [written(Path(folder, "old"), baseline, p50_ms=5), written(Path(folder, "new"), side, p50_ms=9)]
-        comparison = compare_sides(sides, metrics=[MEDIAN.metric], with_shift=False)
-        return _quote(comparison, comparison, "b", finding(measure, word)._replace(**fields))
+    sides = [side_of("old", baseline, p50_ms=5), side_of("new", side, p50_ms=9)]
+    comparison = compare_sides(sides, metrics=[MEDIAN.metric], with_shift=False)
+    return _quote(comparison, comparison, "b", finding(measure, word)._replace(**fields))
 
 
-def clause(measure, baseline_hits, side_hits, **options):
-    found = quote(measure, [counted(*baseline_hits)], [counted(*side_hits)], **options)
+def clause(measure, baseline, side, **options):
+    found = quote(measure, [baseline], [side], **options)
     return found and found.clause
 
 
 @pytest.mark.parametrize(
     ("baseline", "side", "expected"),
     [
-        ([], [outage(10, 13)], "gives no answers for 3 s, not 0 s"),
-        ([outage(10, 12)], [outage(10, 13)], "gives no answers for 3 s, not 2 s"),
-        ([outage(10, 12, users=EU)], [outage(10, 13, users=EU)], "gives no answers in eu for 3 s, not 2 s"),
-        ([outage(10, 12)], [outage(27, END_S)], "gives no answers for at least 3 s, not 2 s"),
-        pytest.param(
-            [outage(10, 12)],
-            [outage(10, 11), outage(13, 17), outage(22, 25)],
-            "gives no answers for 4 s, not 2 s",
-            id="the longest",
-        ),
-        pytest.param([outage(10, 12)], [outage(17, 22)], "gives no answers for 5 s, not 2 s", id="over two periods"),
-        pytest.param([outage(10, 12, users=EU)], [outage(10, 13)], "fails 150 requests, not 50", id="other users"),
-        pytest.param([Hit(10, 13)], [outage(10, 13)], "fails 150 requests, not 50", id="both are harmed"),
-        pytest.param([outage(21, 24)], [outage(10, 13)], None, id="only at another time"),
-        pytest.param([outage(10, 13)], [outage(10, 12)], None, id="against the finding"),
+        (measured(), down(3), "gives no answers for 3 s, not 0 s"),
+        (down(2), down(3), "gives no answers for 3 s, not 2 s"),
+        (down_in_eu(2), down_in_eu(3), "gives no answers in eu for 3 s, not 2 s"),
+        (down(2), down(3, outage_is_bound=1), "gives no answers for at least 3 s, not 2 s"),
+        (measured(), measured(eu_s=3, us_s=2.5), "gives no answers for 3 s, not 0 s"),
+        (measured(), measured(eu_s=3, us_s=2), "gives no answers in eu for 3 s, not 0 s"),
+        pytest.param(down_in_eu(2), down(3), "fails 150 requests, not 50", id="other users"),
+        pytest.param(measured(failed=50), down(3), "fails 150 requests, not 50", id="both are harmed"),
+        pytest.param(down(3), down(3), None, id="as long"),
+        pytest.param(down(3), down(2), None, id="against the finding"),
     ],
 )
 def test_the_longest_outages_are_compared_for_the_same_users_or_against_no_harm(baseline, side, expected):
@@ -95,38 +83,29 @@ def test_the_longest_outages_are_compared_for_the_same_users_or_against_no_harm(
 
 
 def test_a_side_without_an_outage_has_a_number_too():
-    assert clause(SERVED, [outage(10, 13, users=EU)], [], word="better") == "has 0 s without answers in eu, not 3 s"
+    assert clause(SERVED, down_in_eu(3), measured(), word="better") == "has 0 s without answers in eu, not 3 s"
 
 
-def test_an_outage_that_nearly_fills_its_period_is_quoted_as_it_was_measured():
-    found = quote(DOWNTIME, [counted()], [counted(outage(10.1, 13), steps=[Step(10, 13)])])
-    assert (found.baseline_text, found.side_text) == ("none", "2.9 s")
+def test_the_longest_outage_needs_a_row_of_its_own():
+    found = quote(DOWNTIME, [measured()], [down(2.9)])
+    assert (found.title, found.baseline_text, found.side_text) == ("longest without answers", "none", "2.9 s")
+    assert not found.is_in_table
 
 
-def test_of_several_outages_the_longest_is_quoted():
-    faults = (FaultSpan("kill", 1, span(10, 12)), FaultSpan("kill", 2, span(20, 22)))
-    planned = {fault.label: Planned("0", fault.span.begin_ns) for fault in faults}
-    side = counted(outage(11, 14), outage(20, 24), faults=faults, planned=planned)
-    found = quote(DOWNTIME, [counted()], [side])
-    assert (found.title, found.side_text, found.is_in_table) == ("longest without answers", "4 s", False)
+@pytest.mark.parametrize("lengths_s", [(8, 2, 3), (8, 2, 1, 4)])
+def test_outages_and_counts_are_medians_over_the_seeds(lengths_s):
+    side = list(map(down, lengths_s))
+    assert quote(DOWNTIME, [measured()], side).clause == "gives no answers for 3 s, not 0 s"
+    assert quote(FAILED, [measured()], side).clause == "fails 150 requests, not 0"
 
 
-def test_outages_and_counts_are_medians_over_the_seeds():
-    side = [counted(outage(10, end_s)) for end_s in (18, 12, 13)]
-    assert quote(DOWNTIME, [counted()], side).clause == "gives no answers for 3 s, not 0 s"
-    assert quote(FAILED, [counted()], side).clause == "fails 150 requests, not 0"
+def test_an_outage_of_only_some_runs_is_quoted_by_its_requests():
+    assert quote(DOWNTIME, [measured()], [down(3), down(4), measured()]).clause == "fails 150 requests, not 0"
 
 
-def test_the_median_of_an_even_number_of_seeds_lies_between_the_middle_two():
-    side = [counted(outage(10, end_s)) for end_s in (18, 12, 11, 14)]
-    assert quote(DOWNTIME, [counted()], side).clause == "gives no answers for 3 s, not 0 s"
-    assert quote(FAILED, [counted()], side).clause == "fails 150 requests, not 0"
-
-
-@pytest.mark.parametrize("steps", [[FAULT], []], ids=["with the period", "without it"])
-def test_an_outage_of_only_some_runs_is_quoted_by_its_requests(steps):
-    side = [counted(outage(10, 13)), counted(outage(10, 14)), counted(steps=steps)]
-    assert quote(DOWNTIME, [counted()], side).clause == "fails 150 requests, not 0"
+def test_an_outage_of_other_users_in_each_run_is_quoted_by_its_requests():
+    side = [down_in_eu(4), measured(us_s=4, failed=100)]
+    assert quote(DOWNTIME, [measured()], side).clause == "fails 100 requests, not 0"
 
 
 @pytest.mark.parametrize(
@@ -138,34 +117,28 @@ def test_an_outage_of_only_some_runs_is_quoted_by_its_requests(steps):
         (TAIL, None),
     ],
 )
-def test_each_share_is_quoted_by_its_own_kind_of_request_in_all_periods(measure, expected):
-    assert clause(measure, [], [Hit(10, 13), REFUSALS, Hit(22, 25)]) == expected
+def test_each_share_is_quoted_by_its_own_kind_of_request(measure, expected):
+    assert clause(measure, measured(), measured(failed=100, refused=20)) == expected
 
 
 @pytest.mark.parametrize("measure", [DOWNTIME, ANSWERED])
 def test_refusals_are_quoted_if_the_failures_are_equal(measure):
-    assert clause(measure, [Hit(10, 13)], [Hit(10, 13), REFUSALS]) == "refuses 20 requests, not 0"
+    assert clause(measure, measured(failed=50), measured(failed=50, refused=20)) == "refuses 20 requests, not 0"
 
 
-@pytest.mark.parametrize(("end_s", "expected"), [(10.24, None), (10.3, "fails 5 requests, not 0")])
-def test_counts_must_differ_by_more_than_a_few(end_s, expected):
-    assert clause(FAILED, [], [Hit(10, end_s)]) == expected
-
-
-def test_deliveries_are_no_requests_of_clients():
-    users = (USERS[0], USERS[1]._replace(function=DELIVERY))
-    found = quote(FAILED, [counted(users=users)], [counted(Hit(10, 13), users=users)])
-    assert found.clause == "fails 25 requests, not 0"
+@pytest.mark.parametrize(("failed", "expected"), [(4, None), (5, "fails 5 requests, not 0")])
+def test_counts_must_differ_by_more_than_a_few(failed, expected):
+    assert clause(FAILED, measured(), measured(failed=failed)) == expected
 
 
 def test_counts_of_whole_runs_need_a_row_of_their_own():
-    found = quote(FAILED, [counted()], [counted(Hit(10, 13))])
+    found = quote(FAILED, [measured()], [measured(failed=50)])
     assert (found.title, found.baseline_text, found.side_text) == ("failed requests", "0", "50")
     assert not found.is_in_table
 
 
 def test_medians_are_not_quoted_for_a_change_in_a_few_runs():
-    assert clause(FAILED, [], [Hit(10, 13)], in_runs="in 2 of 5 runs") is None
+    assert clause(FAILED, measured(), measured(failed=50), in_runs="in 2 of 5 runs") is None
 
 
 @pytest.mark.parametrize(
@@ -178,16 +151,15 @@ def test_medians_are_not_quoted_for_a_change_in_a_few_runs():
     ],
 )
 def test_the_row_of_the_median_stands_for_a_latency_that_moved_for_several_users_in_the_whole_run(options, expected):
-    assert clause(MEDIAN, [], [], **options) == expected
+    assert clause(MEDIAN, measured(), measured(), **options) == expected
 
 
 def test_no_median_is_quoted_without_its_row():
     assert median_latencies(compared("elections", [1], [2]), "b") is None
 
 
-def test_nothing_is_quoted_if_the_requests_of_a_run_are_lost():
-    evidence, impact = counted(outage(10, 13))
-    assert quote(DOWNTIME, [counted()], [(evidence, impact), (None, impact)]) is None
+def test_nothing_is_quoted_if_a_run_did_not_measure_its_requests():
+    assert quote(DOWNTIME, [measured()], [down(3), {}]) is None
 
 
 @pytest.mark.parametrize(

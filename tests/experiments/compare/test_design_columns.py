@@ -1,16 +1,17 @@
 """Each column of the table of designs, and the same figures of two designs, on made-up runs."""
 
+from itertools import product
+from statistics import median
+
 import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import PLAN, compared, stored
-from support.stores.made_harms import EVERYONE, failover, grave, harm, run, users
+from support.stores.made_harms import EVERYONE, failover, grave, harm, run
 
 from splitbrain.experiments.compare.answer import contrasts
-from splitbrain.experiments.compare.designs.case_values import outage_value
-from splitbrain.experiments.compare.designs.cases import Case, _case_of_failure
+from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.columns import columns_of
 from splitbrain.experiments.compare.designs.rows import DesignRow
-from splitbrain.experiments.compare.designs.shown_columns import shown_columns
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end, whole
 from splitbrain.experiments.results.harms.runs import Run
@@ -35,7 +36,7 @@ def outage(seconds, **more):
 
 
 def down(*seconds):
-    return [harmed(outage(length)) if length else harmed() for length in seconds]
+    return measured("no_answers_ms", [1_000 * length for length in seconds])
 
 
 def losing(*counts):
@@ -48,7 +49,7 @@ def row(letter, design):
     cases = []
     for failure, stored_runs in by_failure.items():
         runs = [Run(made.plan, made.summary) for made in stored_runs]
-        cases.append(Case(failure, failure == "calm", runs, at_the_end(runs), is_of_failure=len(by_failure) > 1))
+        cases.append(Case(failure, failure == "calm", runs, at_the_end(runs)))
     all_runs = [made for stored_runs in by_failure.values() for made in stored_runs]
     return DesignRow(letter, letter, letter, "", all_runs, cases, None, (), is_spared=False)
 
@@ -64,7 +65,7 @@ def text(name, design):
 
 
 def refusing(size):
-    return stored(metrics={"operations": 100}, effects=Effects(refused=size))
+    return stored(metrics={"refused_share": size / 100})
 
 
 @pytest.mark.parametrize("sizes", [ODD, EVEN])
@@ -72,18 +73,12 @@ def refusing(size):
     ("name", "make", "number", "shown"),
     [
         ("availability", lambda size: harmed(metrics={"availability": size / 10}), 0.5, "50.0% (worst 10.0%)"),
-        ("refused_share", refusing, 0.05, "5.0% (worst 9.0%)"),
-        ("no_answers_ms", lambda size: harmed(outage(size, who=users("eu"))), 5_000, "5 s (in eu; worst 9 s)"),
+        ("refused_share", refusing, 0.05, "5% (worst 9%)"),
+        ("no_answers_ms", lambda size: harmed(metrics={"no_answers_ms": 1_000 * size}), 5_000, "5 s (worst 9 s)"),
+        ("failed", lambda size: harmed(metrics={"failed": size}), 5, "5 (worst 9)"),
         ("latency_p50_ms", lambda size: harmed(metrics={"latency_p50_ms": size}), 5, "5 ms (worst 9 ms)"),
         ("latency_p99_ms", lambda size: harmed(metrics={"latency_p99_ms": size}), 5, "5 ms (worst 9 ms)"),
         ("throughput_ops_s", lambda size: harmed(metrics={"throughput_ops_s": size}), 5, "5/s (worst 1/s)"),
-        (
-            "slow_share",
-            lambda size: harmed(harm("slow", count=size), metrics={"operations": 10}),
-            0.5,
-            "50% (worst 90%)",
-        ),
-        ("lowest_ops_s", lambda size: harmed(harm("slow", throughput_ops_s=size)), 5, "5/s (worst 1/s)"),
         ("stale_reads_share", lambda size: harmed(metrics={"stale_reads_share": size / 10}), 0.5, "50% (worst 90%)"),
         ("writes lost", lambda size: harmed(grave("lost", count=size)), 5, "5 (worst 9)"),
         ("writes doubled", lambda size: harmed(grave("doubled", count=size)), 5, "5 (worst 9)"),
@@ -97,8 +92,8 @@ def test_a_column_has_the_median_and_the_worst_seed(name, make, number, shown, s
 
 def test_checks_and_expectations_have_the_worst_result():
     runs = [stored(verdicts={"set": size < 8}, expect={"elections < 5": size < 5}, ok=size < 5) for size in ODD]
-    assert text("check set", runs) == "fails (2 of 5 runs)"
-    assert text("expect elections < 5", runs) == "fails (3 of 5 runs)"
+    assert text("fails set", runs) == "fails (2 of 5 runs)"
+    assert text("fails elections < 5", runs) == "fails (3 of 5 runs)"
 
 
 def test_untested_steps_are_those_of_any_seed():
@@ -117,10 +112,6 @@ def test_an_unharmed_seed_counts_as_zero():
 
 def test_a_seed_without_a_history_does_not():
     assert text("no_answers_ms", [*down(4), stored(), stored()]) == "4 s (1 of 3 runs)"
-
-
-def test_a_seed_has_the_longest_outage_of_its_periods():
-    assert text("no_answers_ms", [harmed(outage(3), start_harms=(outage(2),), usual_harms=(outage(7),))]) == "7 s"
 
 
 @pytest.mark.parametrize(("name", "worst"), [("availability", 1), ("stale_reads_share", 9)])
@@ -159,7 +150,7 @@ def test_the_throughput_of_an_open_loop_has_no_worst_seed():
 
 
 def test_a_harm_of_one_seed_gets_its_column():
-    assert text("refused_share", list(map(refusing, (0, 9, 0)))) == "0% (worst 9.0%)"
+    assert text("refused_share", list(map(refusing, (0, 9, 0)))) == "0% (worst 9%)"
 
 
 @pytest.mark.parametrize(
@@ -206,19 +197,11 @@ def test_a_design_that_answers_fewer_has_no_best_latency_and_lets_no_slower_one_
     assert [value.is_best for value in column("latency_p99_ms", *designs)] == best
 
 
-def test_an_outage_after_a_change_of_load_counts_in_the_run_without_faults():
-    runs = [Run(made.plan, made.summary) for made in down(8)]
-    assert (
-        outage_value(_case_of_failure([Run(replace(plan, variant="calm"), summary) for plan, summary in runs])).text
-        == "8 s"
-    )
-
-
 def whole_table(*designs):
     """The texts that people see, by the title and the head of each column."""
     rows = tuple(row(letter, design) for letter, design in zip("abcde", designs, strict=False))
     columns = tuple(columns_of(rows, ()))
-    block = whole_runs(DesignTable(rows, (), columns, tuple(shown_columns(rows, columns, ()))))
+    block = whole_runs(DesignTable(rows, (), columns))
     return {
         f"{group.title} {column.head}".strip(): [entry.text for entry in column.entries]
         for group in block.groups
@@ -246,31 +229,106 @@ def test_the_table_is_plain_and_begins_with_failed_checks_and_losses():
     ]
 
 
-def test_under_scenarios_it_has_the_calm_run_the_lowest_availability_and_any_loss():
+def test_under_scenarios_it_has_the_p50_of_the_calm_run_and_the_worst_of_each_harm():
     design = {
-        "kill": [open_loop(outage(4), availability=0.5, latency_p50_ms=70, latency_p99_ms=900)],
+        "kill": [open_loop(availability=0.5, no_answers_ms=4_000, latency_p50_ms=70, latency_p99_ms=900)],
         "calm": [open_loop(availability=1, latency_p50_ms=2, latency_p99_ms=6)],
-        "cut": [open_loop(grave("lost", count=7), availability=0.8, latency_p50_ms=1, latency_p99_ms=3)],
+        "cut": [open_loop(grave("lost", count=7), availability=0.8, stale_reads_share=0.1, latency_p99_ms=3)],
     }
     assert whole_table(design) == {
         "writes lost": ["7"],
         "lowest availability": ["50.0%"],
+        "no answers": ["4 s"],
+        "stale reads": ["10%"],
+        "p99": ["900 ms"],
         "without a fault p50": ["2 ms"],
-        "without a fault p99": ["6 ms"],
     }
 
 
-def test_a_closed_loop_shows_no_share_of_requests():
-    assert "available" not in whole_table(measured("availability", ODD))
+def test_the_availability_of_a_closed_loop_is_titled_time_served_unless_another_loop_is_open():
+    closed = measured("availability", [0.5])
+    assert whole_table(closed) == {"time served": ["50.0%"]}
+    assert whole_table(closed, [open_loop(availability=0.9)]) == {"available": ["50.0%", "90.0%"]}
 
 
-def test_the_failures_of_several_blocks_have_a_total_that_counts_those_of_no_cell_too():
-    def failing(size):
-        metrics = {"availability": 1 - size / 10, "operations": 190, "unsent": 10}
-        return harmed(harm(count=7), usual_harms=(harm(count=6),), metrics=metrics)
+def names_of(*designs, requested=()):
+    rows = [row(letter, design) for letter, design in zip("abcde", designs, strict=False)]
+    return [column.name for column in columns_of(rows, requested)]
 
-    assert whole_table(list(map(failing, ODD)))["failed"] == ["100"]
-    assert "failed" not in whole_table([harmed(harm(count=9), metrics={"availability": 0.5})])
+
+@pytest.mark.parametrize("name", ["failed", "refused_share", "stale_reads_share"])
+@pytest.mark.parametrize("has_scenarios", [False, True])
+def test_a_harm_has_a_column_if_any_run_has_it_even_if_all_designs_are_alike(name, has_scenarios):
+    def design(*values):
+        runs = measured(name, values)
+        return {"calm": measured(name, [0]), "kill": runs} if has_scenarios else runs
+
+    assert names_of(design(0, 0, 0), design(0, 0, 0)) == []
+    assert names_of(design(0, 0, 0), design(0, 1, 0)) == [name]
+    assert names_of(design(1), design(1)) == [name]
+
+
+@pytest.mark.parametrize(("length_ms", "fault_ms", "has_column"), [(0, None, False), (9, None, True), (0, 1_000, True)])
+def test_the_time_without_answers_has_a_column_if_there_is_any_or_a_fault(length_ms, fault_ms, has_column):
+    design = [harmed(metrics={"no_answers_ms": length_ms}, disturbed_from_ms=fault_ms)]
+    assert ("no_answers_ms" in names_of(design)) == has_column
+
+
+def test_a_store_that_keeps_the_last_write_hides_no_stale_reads():
+    last_write_wins = [harmed(metrics={"stale_reads_share": 0.28}, keeps_last_write=True)]
+    assert whole_table(measured("stale_reads_share", [0.57]), last_write_wins) == {"stale reads": ["57%", "28%"]}
+
+
+@pytest.mark.parametrize(
+    ("slowest_ms", "fault_ms", "has_column"), [(21, 1_000, True), (20, 1_000, False), (21, None, False)]
+)
+def test_the_slowest_answer_under_faults_has_a_column_if_the_p99_hides_it(slowest_ms, fault_ms, has_column):
+    design = [harmed(metrics={"latency_p99_ms": 10, "latency_max_ms": slowest_ms}, disturbed_from_ms=fault_ms)]
+    assert ("latency_max_ms" in names_of(design)) == has_column
+
+
+def test_the_throughput_of_closed_loops_has_a_column_even_if_all_lose_as_much():
+    assert names_of(*[measured("throughput_ops_s", [40])] * 2) == ["throughput_ops_s"]
+
+
+def with_p50s(p50s_ms, **more):
+    """A design whose users have these median latencies, by their region and function."""
+    metrics = {"latency_p50_ms": median(p50s_ms.values())}
+    for (region, function), p50_ms in p50s_ms.items():
+        metrics[f"latency_p50_ms[region={region},op={function}]"] = p50_ms
+        metrics[f"latency_p50_ms[region={region}]"] = median(ms for key, ms in p50s_ms.items() if region in key)
+        metrics[f"latency_p50_ms[op={function}]"] = median(ms for key, ms in p50s_ms.items() if function in key)
+    return [harmed(metrics=metrics, **more)]
+
+
+USERS = list(product(("eu-west-1", "us-east-1"), ("read", "write")))
+
+
+@pytest.mark.parametrize(
+    ("p50s_ms", "heads"),
+    [
+        ((10, 11, 10, 11), []),
+        ((10, 30, 10, 30), ["reads", "writes"]),
+        ((10, 10, 30, 30), ["eu", "us"]),
+        ((10, 30, 10, 10), ["eu reads", "eu writes", "us reads", "us writes"]),
+    ],
+)
+def test_without_faults_the_p50_has_the_fewest_labels_that_tell_users_apart_in_any_design(p50s_ms, heads):
+    table = whole_table(with_p50s(dict.fromkeys(USERS, 5)), with_p50s(dict(zip(USERS, p50s_ms, strict=True))))
+    assert list(table) == ["p50", *(f"usual latency {head}" for head in heads)]
+
+
+def test_too_many_groups_of_users_get_fewer_labels_and_with_faults_none():
+    everyone = product(("ap", "eu", "sa", "us"), ("read", "write"))
+    p50s_ms = {group: 2**index for index, group in enumerate(everyone)}
+    by_region = [f"latency_p50_ms[region={region}]" for region in ("ap", "eu", "sa", "us")]
+    assert names_of(with_p50s(p50s_ms)) == ["latency_p50_ms", *by_region]
+    assert names_of(with_p50s(p50s_ms, disturbed_from_ms=1_000)) == ["latency_p50_ms"]
+
+
+def test_all_percentiles_are_titled_alike():
+    rows = [row("a", [harmed()])]
+    assert [column.title for column in columns_of(rows, ["latency_p90_ms", "latency_p99_ms"])] == ["p90", "p99"]
 
 
 def test_a_loss_of_a_few_seeds_is_never_zero_for_a_program():

@@ -5,13 +5,12 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 from support.stores.compared_runs import stored
-from support.stores.made_harms import harm, run
+from support.stores.made_harms import run
 from support.stores.made_periods import cut, failed, shown_of, taking
 
 from splitbrain.experiments.compare.designs.best import with_best
-from splitbrain.experiments.compare.designs.case_values import failed_value, lowest_rate_value, slow_value
 from splitbrain.experiments.compare.designs.cases import Case
-from splitbrain.experiments.compare.designs.columns import _throughputs_differ, columns_of
+from splitbrain.experiments.compare.designs.columns import _rates_differ
 from splitbrain.experiments.compare.designs.rows import DesignRow
 from splitbrain.experiments.compare.designs.setting_notes import setting_notes
 from splitbrain.experiments.compare.designs.table import DesignTable
@@ -21,7 +20,7 @@ from splitbrain.experiments.compare.sides.settings import LACKING, Setting
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.readings import STALE
-from splitbrain.experiments.views.blocks.block import Block, Entry, single_column
+from splitbrain.experiments.views.blocks.block import Block
 from splitbrain.experiments.views.designs.absent_harms import absent_harms_line
 from splitbrain.experiments.views.designs.blocks import DesignHarms
 from splitbrain.experiments.views.designs.criteria import criteria_of
@@ -146,45 +145,23 @@ def test_an_availability_has_a_decimal_between_the_ends(share, text):
     assert metric_text("availability", share) == text
 
 
-def test_failed_requests_include_those_that_were_never_sent():
-    assert failed_value(case(operations=150, unsent=50, availability=0.9)).number == 20
-
-
-def test_the_share_of_slow_requests_leaves_closed_loops_out():
-    assert slow_value(case(harm("slow", count=30, wait_ms=50), operations=200)).number == 0.15
-    assert slow_value(case(harm("slow", count=30, wait_ms=50, throughput_ops_s=40), operations=200)).number == 0
-
-
-@pytest.mark.parametrize(("whole_run_ops_s", "lowest_ops_s"), [(300, 40), (25, 25)])
-def test_the_lowest_throughput_is_that_of_a_harm_or_of_the_whole_run(whole_run_ops_s, lowest_ops_s):
-    slow = harm("slow", wait_ms=50, throughput_ops_s=40, usual_throughput_ops_s=400)
-    assert lowest_rate_value(case(slow, throughput_ops_s=whole_run_ops_s)).number == lowest_ops_s
-
-
-@pytest.mark.parametrize(("sides", "has_column"), [(4, False), (5, True)])
-def test_slowness_has_a_column_from_five_sides_on(sides, has_column):
-    slow = case(harm("slow", count=30, wait_ms=50), operations=200)
-    rows = [row(letter, cases=[slow]) for letter in "abcde"[:sides]]
-    assert ("slow_share" in [column.name for column in columns_of(rows, ())]) == has_column
+UNHARMED = {"availability": 1, "failed": 0, "no_answers_ms": 0, "downtime_ms": 0, STALE: 0}
 
 
 @pytest.mark.parametrize(
-    ("hits", "metrics", "absent"),
+    ("hits", "changes", "absent"),
     [
-        ((), {"availability": 1, STALE: 0}, "no failed request, no time without answers, no slowdown, no stale read"),
-        ((), {"availability": 0.999, STALE: 0.001}, "no time without answers, no slowdown"),
-        ((failed(5, 7),), {"availability": 0.9, STALE: 0}, "no stale read"),
-        (
-            (taking(90, 5, 10),),
-            {"availability": 1, STALE: 0},
-            "no failed request, no time without answers, no stale read",
-        ),
-        ((failed(5, 5.25),), {"availability": 0.99, STALE: 0}, "no stale read"),
-        ((), {"availability": 1}, "no failed request, no time without answers, no slowdown"),
-        ((), {STALE: 0}, ""),
+        ((), {}, "no failed request, no time without answers, no slowdown, no stale read"),
+        ((), {"failed": 1, "downtime_ms": 20, STALE: 0.001}, "no time without answers, no slowdown"),
+        ((failed(5, 7),), {"failed": 100, "no_answers_ms": 2_000}, "no stale read"),
+        ((taking(90, 5, 10),), {}, "no failed request, no time without answers, no stale read"),
+        ((), {"availability": 0.9, "downtime_ms": 900}, "no failed request, no time without answers, no stale read"),
+        ((), {STALE: None}, "no failed request, no time without answers, no slowdown"),
+        ((), {"availability": None}, ""),
     ],
 )
-def test_a_harm_is_called_absent_only_if_cells_and_metrics_agree(hits, metrics, absent):
+def test_a_harm_is_called_absent_only_if_cells_and_metrics_agree(hits, changes, absent):
+    metrics = {name: number for name, number in (UNHARMED | changes).items() if number is not None}
     design = cut(*hits).with_summary(metrics=metrics)
     cases = [Case("", is_calm=False, runs=[design.run], at_the_end=None)]
     harms = DesignHarms([row("a", cases=cases)], "", shown_of(design, with_measures=True))
@@ -197,19 +174,8 @@ def test_more_than_twelve_failures_at_places_are_too_many_blocks(rows, where, is
     assert DesignHarms((), "", table).has_many_places == is_many
 
 
-@pytest.mark.parametrize(
-    ("is_by_users", "is_named", "titles"),
-    [(False, False, ["p50"]), (True, False, ["usual latency"]), (True, True, ["p50", "usual latency"])],
-)
-def test_the_usual_latency_replaces_the_p50_if_it_tells_users_apart(is_by_users, is_named, titles):
-    p50 = DesignColumn("latency_p50_ms", "p50", (value(5),), is_named=is_named)
-    usual = single_column("usual_latency", "usual latency", [Entry("5")])._replace(is_by_users=is_by_users)
-    drawn = whole_runs(DesignTable((row(),), (), (), shown=(p50,)), calm=Block("", ("a",), (usual,), ("",)))
-    assert [group.title for group in drawn.groups] == titles
-
-
-def order(name, rows, *shown):
-    table = DesignTable(tuple(rows), (), (), shown=shown)
+def order(name, rows, *columns):
+    table = DesignTable(tuple(rows), (), columns)
     values = criteria_of(table, whole_runs(table))[name].values
     return sorted(range(len(rows)), key=values.__getitem__)
 
@@ -220,7 +186,7 @@ def test_outcomes_sort_from_better_to_worse():
 
 
 def test_a_failed_check_sorts_after_an_unknown_one():
-    check = DesignColumn("check x", "check x", (value(1, is_bad=True), Value("unknown"), value(0)), kind="check")
+    check = DesignColumn("fails x", "check x", (value(1, is_bad=True), Value("unknown"), value(0)), kind="check")
     assert order("checks", [row()] * 3, check) == [2, 1, 0]
 
 
@@ -231,10 +197,12 @@ def test_a_bound_sorts_after_the_same_number_and_a_blank_worst_seed_as_its_media
 
 
 @pytest.mark.parametrize(("rate_ops_s", "differ"), [(109, False), (111, True), (90, True)])
-def test_the_throughputs_of_closed_loops_get_a_column_if_they_are_a_tenth_apart(rate_ops_s, differ, monkeypatch):
-    monkeypatch.setattr("splitbrain.experiments.compare.designs.columns.is_closed_loop", lambda _: True)
-    rows = [row(cases=[case(throughput_ops_s=rate)]) for rate in (100, rate_ops_s)]
-    assert _throughputs_differ(rows) == differ
+def test_the_throughputs_of_different_loads_get_a_column_if_they_are_a_tenth_apart(rate_ops_s, differ):
+    rows = []
+    for rate in (100, rate_ops_s):
+        open_loop = stored(workloads=(replace(STORED.plan.workloads[0], settings={"rate": rate}),))
+        rows.append(row(runs=(open_loop,), cases=[case(throughput_ops_s=rate)]))
+    assert _rates_differ(rows) == differ
 
 
 def test_only_blocks_of_one_line_stand_together_without_an_empty_line():

@@ -4,7 +4,7 @@ import pytest
 from support.stores.compared_runs import side, stored
 
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.designs.case_values import metric_value, time_served_value
+from splitbrain.experiments.compare.designs.case_values import metric_value
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.results.harms.runs import Run
@@ -34,10 +34,8 @@ def test_lost_writes_are_a_lower_bound_if_one_seed_may_miss_some(counts, is_boun
     assert (value.text, value.is_bound) == (text, is_bound)
 
 
-def test_the_time_served_is_the_median_of_the_seeds_that_have_one_even_of_0():
-    of_four = case({}, {}, {}, {})
-    shares = dict(zip((summary.run for _, summary in of_four.runs), (0.9, None, 0, 0.5), strict=True))
-    value = time_served_value(shares, of_four)
+def test_a_value_is_the_median_of_the_seeds_that_have_one_even_of_0():
+    value = metric_value("availability", case({"availability": 0.9}, {}, {"availability": 0}, {"availability": 0.5}))
     assert (value.number, value.text, value.in_runs) == (0.5, "50.0%", "in 3/4 runs")
 
 

@@ -90,7 +90,7 @@ def test_a_design_that_answers_clearly_fewer_ranks_below_the_other_in_both_direc
 @pytest.mark.parametrize(("share", "shown"), [(0.7, [P99, "availability"]), (0.99, [P99])])
 def test_the_availability_gets_a_column_if_it_explains_the_order(share, shown):
     table = table_of(design(1, {"availability": share, P99: 5}), design(2, {P99: 20}), metrics=[P99])
-    assert [column.name for column in sorted_table(table, ["p99"]).shown] == shown
+    assert [column.name for column in sorted_table(table, ["p99"]).columns] == shown
 
 
 def test_designs_that_answer_nearly_as_many_rank_by_their_latency():
@@ -132,7 +132,7 @@ def test_the_column_that_a_table_is_sorted_by_comes_before_the_other_values():
     designs = [design(at, {"availability": 1 - at / 100, P99: 10 * at}) for at in (1, 2, 3)]
     table = table_of(*designs, metrics=["availability", P99])
     heads = next(line.plain for line in design_screen(sorted_table(table, ["p99"])).table_lines(80) if "p99" in line)
-    assert heads.index("p99") < heads.index("available")
+    assert heads.index("p99") < heads.index("time served")
 
 
 def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_json():
@@ -162,5 +162,5 @@ def test_the_summary_of_results_passes_for_a_design_that_passes_all_of_its_own()
 def test_a_loss_has_one_column_and_keeps_its_mark(metrics):
     lossy = design(2, {P99: 1, "writes_lost": 7}, harms=(grave("lost", count=7),))
     table = sorted_table(table_of(design(1, {P99: 1, "writes_lost": 0}), lossy, metrics=metrics), ["writes_lost"])
-    assert [column.name for column in table.shown if "lost" in column.name] == ["writes_lost"]
+    assert [column.name for column in table.columns if "lost" in column.name] == ["writes_lost"]
     assert [bool(titles) for titles in failures_by_row(table)] == [False, True]

@@ -3,8 +3,6 @@
 import pytest
 
 import splitbrain
-from splitbrain.experiments.compare.designs.shown_columns import shown_columns
-from splitbrain.experiments.compare.designs.values import DesignColumn
 from splitbrain.experiments.compare.sides.setups import Setup
 from splitbrain.experiments.compare.sides.titles import name_designs
 
@@ -86,8 +84,3 @@ def test_the_usual_values_are_those_of_a_design_that_ran():
     names = name_designs([{"": setup} for setup in setups])
     assert tuple(word.partition("=")[2] for word in names.usual) in designs
     assert len(set(names.titles)) == len(designs)
-
-
-def test_all_percentiles_are_titled_alike():
-    columns = [DesignColumn("latency_p90_ms", "latency p90", ()), DesignColumn("latency_p99_ms", "p99", ())]
-    assert [column.title for column in shown_columns([], columns, ["latency_p90_ms"])] == ["p90", "p99"]

@@ -81,7 +81,7 @@ def with_shown_metrics(listing: Listing) -> Listing:
         table = _compared(entries, ()).table
     except BadRequest, StoreError:
         return listing
-    names = dict.fromkeys((*(column.name for column in table.shown), listing.sort))
+    names = dict.fromkeys((*(column.name for column in table.columns), listing.sort))
     return listing._replace(metrics=[name for name in names if name in listing.all_metrics])
 
 
