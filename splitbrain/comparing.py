@@ -124,7 +124,7 @@ class Comparison:
         The columns are `design` (its title), `point` (the variant, if the sides share several), each setting that
         differs by its path, the numbers of the JSON's table, and `outcome` (against the baseline). Settings sort by
         size, and a text such as "3.10" stays a text. A number is in its metric's unit, and may be a lower bound.
-        `check NAME` and `expect TEXT` are the share of runs that fail: 0.0 if all pass, and 1.0 if all fail.
+        `fails NAME` is the share of runs that fail a check or an expectation: 0.0 if all pass, and 1.0 if all fail.
 
         Raises: ImportError without pandas.
         """

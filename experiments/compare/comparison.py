@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from splitbrain.experiments.compare.answer.outcome import SideVerdict
     from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind
     from splitbrain.experiments.compare.sides.titles import Names
-    from splitbrain.experiments.results.periods.totals import Totals
 
 Valid: TypeAlias = "bool | Literal['unknown'] | None"
 
@@ -261,11 +260,6 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def verdict_cache(self) -> dict[str, SideVerdict]:
         """By letter, what `verdicts_of` has computed. A copy starts with none."""
-        return {}
-
-    @cached_property
-    def totals_cache(self) -> dict[tuple[str, ...], Totals | None]:
-        """By the ids of some runs, what `quoted_findings` has counted. A copy starts with none."""
         return {}
 
     @property

@@ -18,6 +18,7 @@ The findings
     minority.py         the seeds that a finding rests on, if they are few
     spared.py           the steps that a side was spared, and the findings that are unearned by that
     quotes.py           words a finding with a plain number of whole runs (contrasts.py: each kind of value)
+    totals.py           the failed requests and the outages of a side, for such a quote
 
 The verdict
     outcome.py          the verdict on each side, as data (possible_losses.py: the losses that no test confirms)

@@ -12,6 +12,7 @@ COMPOSED_TITLES = {
     r"(.+) without a fault": (r"\1", "without a fault"),
     r"(.+) after the heal": (r"\1", "after the heal"),
     r"check (.+)": ("check", r"\1"),
+    r"fails .+": ("fails",),
     r"expect(ation)? .+": ("expectations",),
     r"leader of .+": ("leader",),
     r".+s (lost|overwritten|doubled)": (r"\1",),

@@ -88,10 +88,11 @@ def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float
     of_mean = float(waits_ns.mean() / best_waits_ns.mean())
     answered_at_best = np.where(requests.is_mostly_lag, requests.sizes, requests.answered)
     of_answers = float(requests.answered.sum() / answered_at_best.sum())
+    of_time = _answered_time_ns(requests) / _answered_time_ns(requests, at_best=True) if is_closed else of_answers
     return dict(zip(LATENCY_QUANTILES, of_quantiles.tolist(), strict=True)) | {
         "latency_mean_ms": of_mean,
-        "availability": of_answers,
-        "uptime": _answered_time_ns(requests) / _answered_time_ns(requests, at_best=True) if is_closed else of_answers,
+        "availability": of_time,
+        "uptime": of_time,
         "throughput_ops_s": of_answers / of_mean if is_closed else of_answers,  # Little's law
     }
 
