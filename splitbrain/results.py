@@ -58,8 +58,8 @@ class Run(NamedTuple):
     def metrics(self) -> dict[str, float]:
         """Name -> value, as `splitbrain list metrics` explains them.
 
-        A run that was stopped before it had any is measured at each call, without your own code. That raises StoreError
-        if its recording can't be read.
+        A run of an earlier release has today's values. A run that was stopped before it had any is measured without
+        your own code, which raises StoreError if its recording can't be read.
         """
         from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 

@@ -21,9 +21,9 @@ from splitbrain.experiments.measure.recording.final_phase import final_servers
 from splitbrain.experiments.results.opening import find_run, find_runs, select_runs
 from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, filtered
-from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.index import Entry, entries, with_todays_metrics
 from splitbrain.experiments.results.store.lost import lost_runs
-from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError, write
+from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError, reads_metrics, write
 from splitbrain.experiments.results.store.views import VIEWS
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
@@ -143,6 +143,8 @@ def _table(
     omissions = Omissions()
     selected = _selected(store, names, filters, omissions)
     select = sql or f"SELECT * FROM {table or 'history'}"
+    if reads_metrics(select):
+        selected = with_todays_metrics(store, selected)
     given: Given = ()
     if table == "runs":
         from splitbrain.experiments.views.exporters.sheets import run_columns  # lazy: it imports all of `compare`

@@ -13,13 +13,13 @@ from splitbrain.experiments.cli.list_groups import groups_of, print_rest
 from splitbrain.experiments.cli.list_topics import BY_TOPIC, by_topic
 from splitbrain.experiments.cli.list_view import print_runs
 from splitbrain.experiments.results.store.filters import RunFilter, advice_on_tags, filtered
-from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.index import Entry, entries, with_todays_metrics
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.naming import looked_in
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.printable import one_line
-from splitbrain.experiments.views.terminal.output import Answer, answering, plain_table, store_option
+from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, plain_table, store_option
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 ON_SCREEN = 20  # runs in a terminal, without --limit
@@ -90,18 +90,22 @@ def list_runs(
     left_out = {"left_out": problems} if problems else {}
     readable = [entry for entry in all_entries if entry.state != "unreadable"]
     plans, matches = ListedPlans(store), list(filtered(store, readable[::-1], filters))
-    matches, keys = with_labelled_metrics(matches, plans, sort_keys_of(sort))
+    keys = sort_keys_of(sort)
+    matches = with_todays_metrics(store, matches, if_named_in=" ".join(key.name for key in keys))
+    matches, keys = with_labelled_metrics(matches, plans, keys)
     keys = with_whole_paths(matches, plans, keys)
     matches = sorted_runs(matches, plans, keys)
     if what == "groups" and matches:
         groups = groups_of(matches, limit, store=store, stored=all_entries)
         return groups._replace(document=groups.document | left_out)
     matches = matches[:limit]
+    if is_json_output():
+        matches = with_todays_metrics(store, matches)
 
     def view(out: Console) -> None:
         if matches:
             shown = matches[:ON_SCREEN] if out.is_terminal and limit is None else matches
-            print_runs(out, shown, plans, [key.name for key in keys], stored=readable)
+            print_runs(out, with_todays_metrics(store, shown), plans, [key.name for key in keys], stored=readable)
             print_rest(out, len(shown), len(matches))
             if out.is_terminal and len({entry.group for entry in matches}) < len(matches):
                 out.print("runs by group: splitbrain list groups")

@@ -11,12 +11,10 @@ from splitbrain.experiments.cli.list_groups import when
 from splitbrain.experiments.define.plan.plan import last_word, plain_text
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS
-from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.harms import Impact
-from splitbrain.experiments.results.store.index import Entry, NoAnswers, remember
+from splitbrain.experiments.results.store.folder import read_summary
+from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans, no_such_name, paths_ending_in
-from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.text.amounts import ROUGH, share_text, time_text
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys, sorted_indexes
@@ -75,10 +73,11 @@ def _availability_text(entry: Entry) -> str:
 
 
 def _no_answers_text(entry: Entry) -> str:
-    length_ms, is_bound = entry.no_answers or NoAnswers()
+    length_ms = entry.metrics.get(NO_ANSWERS)
     if not length_ms:
         return "" if length_ms is None else "0 s"
-    return bounded(time_text(length_ms, ROUGH), is_bound=is_bound)
+    text, lag_bound = time_text(length_ms, ROUGH), entry.lag_bounds.get(NO_ANSWERS, "")
+    return bounded(text, is_bound=NO_ANSWERS in entry.bounds, lag_bound=lag_bound)
 
 
 USUAL = (
@@ -177,10 +176,9 @@ def with_labelled_metrics(
 
 def _all_metrics(entry: Entry, plans: ListedPlans) -> Mapping[str, float]:
     """None at all if the run has no summary, or was removed or damaged since it was listed."""
-    folder = plans.store / entry.folder
     with suppress(StoreError):
-        if content := read_description(folder).summary:
-            return decoded(folder, SUMMARY, content, Summary).metrics
+        if summary := read_summary(plans.store / entry.folder):
+            return summary.metrics
     return {}
 
 
@@ -197,13 +195,10 @@ def _sort_values(runs: Sequence[Entry], plans: ListedPlans, key: SortKey) -> lis
     if name in Entry.__struct_fields__:
         fields = (getattr(entry, name) for entry in runs)
         return [str(value) if isinstance(value, dict) else value for value in fields]
-    if not runs or any(name in entry.metrics for entry in runs):
+    if not runs or name == NO_ANSWERS or any(name in entry.metrics for entry in runs):
         return [entry.metrics.get(name) for entry in runs]
     if name in RESULTS:
         return [_failed_and_unknown(RESULTS[name](entry)) for entry in runs]
-    if name == NO_ANSWERS:
-        measure_no_answers(runs, plans)
-        return [entry.no_answers.length_ms if entry.no_answers else None for entry in runs]
     from splitbrain.experiments.define.spec.amounts import size_order  # lazy: only settings need units
 
     texts = [plans.settings(entry).get(name) for entry in runs]
@@ -217,25 +212,3 @@ def _sort_values(runs: Sequence[Entry], plans: ListedPlans, key: SortKey) -> lis
 def _failed_and_unknown(results: Mapping[str, bool | str]) -> tuple[int, int]:
     values = list(results.values())
     return values.count(False), values.count("unknown")
-
-
-def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
-    """Fill in `no_answers` where the index does not have it yet, and add it there."""
-    times = {}
-    for entry in runs:
-        if entry.no_answers is None and (time := _no_answers(entry, plans)):
-            entry.no_answers = times[entry.folder] = time
-    if times:
-        remember(plans.store, times)
-
-
-def _no_answers(entry: Entry, plans: ListedPlans) -> NoAnswers | None:
-    """None if the run was removed or damaged since it was listed."""
-    from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run  # lazy: the index has most
-    from splitbrain.experiments.results.opening import open_summary
-
-    with suppress(StoreError):
-        if summary := open_summary(plans.store / entry.folder):
-            outage = longest_outage_of_run(summary.impact or Impact())
-            return NoAnswers(outage.length_ms, outage.lasts_to_end) if outage else NoAnswers(0)
-    return None

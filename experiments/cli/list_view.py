@@ -7,7 +7,7 @@ from textwrap import wrap
 import click
 from rich.console import Console
 
-from splitbrain.experiments.cli.list_columns import NO_ANSWERS, columns_of, measure_no_answers, result_label
+from splitbrain.experiments.cli.list_columns import NO_ANSWERS, columns_of, result_label
 from splitbrain.experiments.cli.list_names import name_runs
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
@@ -35,7 +35,6 @@ def print_runs(
     out: Console, runs: Sequence[Entry], plans: ListedPlans, sorted_by: Sequence[str], *, stored: Sequence[Entry] = ()
 ) -> None:
     """Print a line for each run. On a terminal a long name or result continues below, so that nothing is lost."""
-    measure_no_answers(runs, plans)
     columns, names = columns_of(runs, plans, sorted_by), name_runs(runs, plans, beside=sorted_by, stored=stored)
     cells = {column.name: [column.title, *map(column.text, runs)] for column in columns}
     cells[NAME][1:] = names.titles

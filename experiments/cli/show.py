@@ -160,7 +160,7 @@ def _effects(stored: StoredRun) -> Effects | None:
 
 
 def document(stored: StoredRun) -> dict[str, Any]:
-    """A run as JSON. Like `list` and `sql`, it has the metrics that the run stored."""
+    """A run as JSON. It must come from `with_metrics`."""
     fields, summary = _row(stored), stored.stored_summary
     if summary is not None and stored.state != "cut off":
         fields |= run_document(Run(stored.plan, summary))

@@ -38,13 +38,16 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         labels: add a table of all metrics.
         only: those of the runs to show; by default all.
     """
-    lost, opened = lost_runs(runs), list(map(with_metrics, _without_repeated(only or runs)))
+    lost, stored = lost_runs(runs), _without_repeated(only or runs)
+    opened = list(map(with_metrics, stored))
     runs = measured_together(opened)
     done = _as_stored(opened, runs)
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
     is_complete = not lost and all(run.state == "complete" for run in runs)
-    judgement = judged_together(done, whole=is_complete)
+    # Like each run, a group keeps the result that it had by its stored metrics.
+    judged = [before if before.state == "complete" else after for before, after in zip(stored, opened, strict=True)]
+    judgement = judged_together(_as_stored(judged, runs), whole=is_complete)
     shown = [] if is_json_output() else _finished(runs)
     ending = ending_of(shown)
 
@@ -149,7 +152,7 @@ def _without_repeated(runs: Sequence[StoredRun]) -> list[StoredRun]:
 
 
 def _as_stored(opened: Sequence[StoredRun], measured: Sequence[StoredRun]) -> list[Finished]:
-    """The runs for JSON: with their measured harms and, as in `list` and `sql`, the metrics that they stored."""
+    """The runs for JSON: as they were given, but with their measured harms."""
     runs = [with_harms_of(run, other.summary) for run, other in zip(opened, measured, strict=True)]
     return [
         Finished(path=run.path, plan=run.plan, summary=run.stored_summary, recording=None)

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
-from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.folder import StoredRun, read_run
 from splitbrain.experiments.results.store.naming import group_folders, latest_folders, run_folder
 from splitbrain.experiments.results.store.summary import Summary
@@ -42,15 +41,6 @@ def open_run(path: Path) -> StoredRun:
     if run.summary is not None and is_summary_current(run.summary):
         return run
     return _UpgradedRun(**asdict(run))
-
-
-def open_summary(path: Path) -> Summary | None:
-    """The summary of `open_run`. This is faster, since it reads the plan only for an upgrade. Raises StoreError."""
-    content = read_description(path).summary
-    if content is None:
-        return None
-    summary = decoded(path, SUMMARY, content, Summary)
-    return summary if is_summary_current(summary) else open_run(path).summary
 
 
 def find_run(store: Path, name: str) -> StoredRun:

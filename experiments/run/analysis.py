@@ -17,6 +17,7 @@ from splitbrain.experiments.results.impact.runs import impact_in, impact_of_new_
 from splitbrain.experiments.results.judge import Judged, judge_run
 from splitbrain.experiments.results.judge.judge import with_verdicts
 from splitbrain.experiments.results.store import Origin, StoreError, Summary
+from splitbrain.experiments.results.store.description import METRICS_VERSION
 from splitbrain.experiments.results.store.folder import OpenRun
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.summary import Anomaly, Effects
@@ -138,4 +139,5 @@ def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judg
         memory_mb=result.memory_mb,
         machines=result.machines,
         lost_clients=judged.lost_clients,
+        metrics_version=METRICS_VERSION,
     )

@@ -9,6 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import duckdb
 import pytest
 from support.command import refused
 from support.command import splitbrain as called
@@ -18,6 +19,7 @@ from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.code_digest import syntax_of
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.finding_header import header_of
@@ -53,6 +55,29 @@ SIMULATED = [
 """Plans that give the same run on any machine. That of a real server depends on its binaries."""
 WITHOUT_SERVERS = ("8c98307", "d2d33dd", "3bfab59")
 """Releases whose histories lack the column `server`."""
+REDEFINED = (
+    *("failed", "unanswered", "availability", "longest_outage_ms"),
+    *("writes_lost", "writes_lost_is_bound", "writes_missing"),
+    *("lost_messages", "undelivered_messages", "events_lost", "items_lost"),
+)
+"""The metrics whose stored values give way to today's."""
+OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
+"""So do these, in a store that keeps only the last write."""
+COUNTS = """
+    SELECT count(*) FILTER (answered), count(*) FILTER (NOT answered) FROM read_parquet($history)
+    WHERE intended_ns >= $begin_ns AND intended_ns < $end_ns
+"""
+LONGEST_GAP_MS = """
+    WITH answers AS (
+        SELECT region, workload, function, unnest([$begin_ns, if(answered, return_ns, $begin_ns), $end_ns]) AS time_ns
+        FROM read_parquet($history)
+    ), gaps AS (
+        SELECT time_ns - lag(time_ns) OVER (PARTITION BY region, workload, function ORDER BY time_ns) AS length_ns
+        FROM answers WHERE time_ns BETWEEN $begin_ns AND $end_ns
+    )
+    SELECT max(length_ns) / 1e6 FROM gaps
+"""
+"""The longest time without an answer to some group of users, whether or not any request was waiting."""
 ADVICE = "if runs are meant to change, raise REVISION, and write the upgrade step"
 DIFFERS, MAY_DIFFER = "the rerun differs from the stored run", "the rerun may differ from the stored run"
 
@@ -97,6 +122,11 @@ def is_gone(module, name=None):
     return name is not None and not hasattr(imported, name) and is_gone(f"{module}.{name}")
 
 
+def copy_of_run(folder, store):
+    """Reading its metrics writes to the cache of its store."""
+    return splitbrain.load_run(shutil.copytree(folder, store / folder.name))
+
+
 def says(sentence, document):
     return any(sentence in note for note in document.get("notes", ()))
 
@@ -136,8 +166,9 @@ def test_d2d33dd_has_a_stored_run_of_each_of_its_systems():
 
 
 @pytest.mark.parametrize(("folder", "expected"), EXPECTED)
-def test_a_run_is_read_whole(folder, expected):
-    run = splitbrain.load_run(folder)
+def test_a_run_is_read_whole(folder, expected, tmp_path):
+    run = copy_of_run(folder, tmp_path)
+    stored = json.loads((folder / "summary.json").read_text())["metrics"]
     recording = run.recording()
     assert {
         "ok": run.ok,
@@ -145,9 +176,29 @@ def test_a_run_is_read_whole(folder, expected):
         "events": len(list(recording.events)),
         "faults": [fault.fault for fault in recording.faults],
         "verdicts": {name: verdict.valid for name, verdict in run.verdicts.items()},
-        "metrics": len(run.metrics),
+        "metrics": len(stored),
         "latency_p50_ms": run.metrics.get("latency_p50_ms"),
     } == expected
+    changed = {name.partition("[")[0] for name, _ in stored.items() - run.metrics.items()}
+    keeps_last_write = any(service.keeps_last_write for service in recording.known_of.values())
+    assert changed <= {*REDEFINED, *(OF_STALE_READS if keeps_last_write else ())}
+
+
+@pytest.mark.parametrize("folder", [case.values[0] for case in EXPECTED], ids=lambda folder: folder.name)
+def test_the_corrected_metrics_of_a_run_are_those_of_its_history(folder, tmp_path):
+    run = copy_of_run(folder, tmp_path)
+    plan, metrics = run.stored.plan, run.metrics
+    values = {"history": str(folder / "history.parquet"), "begin_ns": plan.warm_up_ns, "end_ns": plan.duration_ns}
+    (longest_gap_ms,) = duckdb.execute(LONGEST_GAP_MS, values).fetchone()
+    if plan.final is None:  # on Ray, the first release sent a few requests after the end, which count too
+        values["end_ns"] *= 2
+    answered, unanswered = duckdb.execute(COUNTS, values).fetchone()
+    failed = unanswered + metrics.get("unsent", 0)
+    assert (metrics.get("failed", 0), metrics.get("unanswered", 0)) == (failed, failed)
+    if answered + failed:
+        assert metrics["longest_outage_ms"] <= min(longest_gap_ms, metrics["no_answers_ms"])
+    if answered + failed and all(workload.is_open for workload in workloads_of(plan)):
+        assert metrics["availability"] == pytest.approx(answered / (answered + failed))
 
 
 @pytest.mark.parametrize(("folder", "expected"), EXPECTED)

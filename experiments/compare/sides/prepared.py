@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Runs, ready
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.calm_runs import measured_together
@@ -32,12 +34,17 @@ def _measured_by_one_release(sides: Sequence[ComparableSide]) -> tuple[list[Comp
     current = this_release()
     measured = []
     for side, runs in sides:
-        measured_runs = [run if release_of(run) == current else measured_anew(run) for run in runs]
+        measured_runs = [run if release_of(run) == current else _measured_anew(run) for run in runs]
         measured.append(ComparableSide(side, measured_runs))
     other_versions = {version or "another release" for version, _ in releases - {current}}
     versions = ", ".join(sorted(other_versions))
     note = f"runs recorded by splitbrain {versions} were measured again, so that the values are comparable"
     return measured, [note]
+
+
+def _measured_anew(run: StoredRun) -> StoredRun:
+    assert run.stored_summary is not None, "a complete run has one"
+    return replace(run, summary=measured_anew(run.path, run.stored_summary))
 
 
 def _measured_runs(side_runs: Sequence[StoredRun], references: Sequence[StoredRun]) -> list[StoredRun]:

@@ -1,34 +1,30 @@
-"""Measures a run that was stopped before it was summed up. That happens in memory, each time that it is read."""
+"""Gives a stored run its metrics, even if it was stopped before it was summed up. Its files stay as they are."""
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.results.impact.checks_and_doubles import with_doubles
-from splitbrain.experiments.results.store import StoredRun, Summary, load_recording
-
-OF_TRAFFIC = ("messages_", "bytes_sent", "host_lag_")
-"""How the metrics begin that need the totals which hosts record at their orderly end."""
+from splitbrain.experiments.results.store import StoredRun, Summary
 
 
 def with_metrics(run: StoredRun) -> StoredRun:
-    """The run with the built-in metrics of its recording, if it was stopped without any. Raises StoreError.
+    """The run with today's metrics in its `stored_summary`. That costs less than `summary`, which has the harms too.
 
-    It keeps its state, and gets no verdicts. Its own code is not executed, even if it is trusted.
+    A run that was stopped without any gets those of its recording. It keeps its state, and gets no verdicts. Its own
+    code is not executed, even if it is trusted.
+
+    Raises: StoreError if such a run's recording can't be read.
     """
     summary = run.stored_summary
+    if summary is not None and summary.has_old_metrics:
+        from splitbrain.experiments.results.store.other_releases import corrected  # lazy: few runs are old
+
+        return replace(run, summary=corrected(run.path, summary))
     if run.state in ("running", "complete") or (summary is not None and summary.metrics):
         return run
-    from splitbrain.experiments.measure.metrics import measure_with_reasons, storable  # lazy: few runs were stopped
-    from splitbrain.experiments.measure.recording.services import by_service  # lazy: as above
+    from splitbrain.experiments.results.store.other_releases import measured_anew  # lazy: few runs were stopped
 
-    recording = load_recording(run.path)
-    if not recording.history:
-        return run
-    measured, no_value = measure_with_reasons(recording, by_service(recording))
-    metrics = storable(measured)
-    if not recording.traffic.sent:
-        metrics = {name: value for name, value in metrics.items() if not name.startswith(OF_TRAFFIC)}
-    summary = replace(summary or _unjudged(run), metrics=metrics, no_value=no_value)
-    return replace(run, summary=with_doubles(summary))
+    measured = measured_anew(run.path, summary or _unjudged(run))
+    return replace(run, summary=with_doubles(measured)) if measured.metrics else run
 
 
 def _unjudged(run: StoredRun) -> Summary:

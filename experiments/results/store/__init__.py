@@ -13,7 +13,7 @@ runs/<when>-<name>-<short id>/
   marks.json        tags and a note, if it has any
 runs/.index         a cache of what `list` shows; rebuilt when it is old, broken or missing
 runs/.groups        which tables and sweeps are running or have finished; see `groups.py`
-runs/.groups/cache  harms and tests that follow from the runs; see `derived.py`
+runs/.groups/cache  harms, tests and corrected metrics that follow from the runs; see `derived.py`
 runs/.activity-ID   the progress of a batch or a hunt; see `activity.py`
 
 `inputs.py` decides whether stored results still stand, for every command that resumes. `naming.py` resolves the names

@@ -18,6 +18,7 @@ from splitbrain.experiments.results.store.errors import DamagedRun, StoreError
 from splitbrain.experiments.text.decoding import decode_json
 
 FORMAT = 1
+METRICS_VERSION = 2  # of the metrics' definitions; when you raise it, list the changed ones in `other_releases.py`
 PLAN, SUMMARY, VERDICTS = "plan.json", "summary.json", "verdicts.json"
 T = TypeVar("T")
 
@@ -57,6 +58,47 @@ class _Summary(_Repeated, kw_only=True):
 class _Format(msgspec.Struct):
     format: int = FORMAT
     defaults: int = FIRST_REVISION
+
+
+class _Verdict(msgspec.Struct):
+    valid: bool | str
+    reason: str = ""
+
+
+class _Expected(msgspec.Struct):
+    text: str
+    holds: bool | str
+    value: Any = None
+
+
+class _Impact(msgspec.Struct):
+    lag_factors: dict[str, float] = {}
+
+
+class ShortSummary(msgspec.Struct):
+    """The fields of `summary.json` that the index and the tables of `sql` need."""
+
+    ok: bool = False
+    interrupted: bool = False
+    failed: str | None = None
+    too_small: bool = False
+    digest: str | None = None
+    messages: int = 0
+    wall_s: float = 0.0
+    virtual_s: float | None = None
+    metrics: dict[str, float] = {}
+    verdicts: dict[str, _Verdict] = {}
+    expect: tuple[_Expected, ...] = ()
+    impact: _Impact | None = None
+    metrics_version: int = 1
+
+    @property
+    def has_old_metrics(self) -> bool:
+        return bool(self.metrics) and self.metrics_version < METRICS_VERSION
+
+    @property
+    def has_lag(self) -> bool:
+        return self.too_small or (self.impact is not None and bool(self.impact.lag_factors))
 
 
 def is_run_folder(folder: Path | str) -> bool:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from splitbrain.experiments.define.selection import Selection, selected, selects
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import read_run
-from splitbrain.experiments.results.store.index import Entry, entries
+from splitbrain.experiments.results.store.index import Entry, entries, with_todays_metrics
 from splitbrain.experiments.results.store.naming import group_entries, latest_folders, looked_in
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
@@ -110,7 +110,7 @@ def _where(store: Path, candidates: Sequence[Entry], condition: str, filters: Ru
     from splitbrain.experiments.results.store.conditions import Conditions  # lazy: it loads DuckDB
 
     try:
-        conditions = Conditions(store, candidates)
+        conditions = Conditions(store, with_todays_metrics(store, candidates, if_named_in=condition))
         folders = conditions.matches(condition)  # only this has all errors
         if filters.by_design:
             folders = conditions.matches(condition, by_design=True)

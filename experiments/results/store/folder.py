@@ -129,8 +129,14 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def stored_summary(self) -> Summary | None:
-        """The summary without what an upgrade adds. Unlike `summary`, it never reads the recording."""
+        """The summary without an upgrade, so its metrics may be old. Unlike `summary`, it never reads the recording."""
         return self.summary
+
+    @property
+    def metrics(self) -> dict[str, float]:
+        """Today's metrics, which cost less than an upgrade of the whole summary. Empty without a summary."""
+        summary = self.stored_summary
+        return {} if summary is None else _with_todays_metrics(self.path, summary).metrics
 
     @property
     def start_wall_ns(self) -> int:
@@ -276,6 +282,20 @@ def read_run(path: Path) -> StoredRun:
         raise StoreError(f"{path} is damaged, or no run folder that this splitbrain can read: {error}") from error
     unended: State = "running" if is_locked else "cut off"
     return StoredRun(path=path, plan=plan, origin=origin, state=summary.state if summary else unended, summary=summary)
+
+
+def read_summary(path: Path) -> Summary | None:
+    """A run's stored summary with today's metrics, which is faster than opening the run. Raises StoreError."""
+    content = read_description(path).summary
+    return None if content is None else _with_todays_metrics(path, decoded(path, SUMMARY, content, Summary))
+
+
+def _with_todays_metrics(path: Path, summary: Summary) -> Summary:
+    if not summary.has_old_metrics:
+        return summary
+    from splitbrain.experiments.results.store.other_releases import corrected  # lazy: few runs are old
+
+    return corrected(path, summary)
 
 
 def origin_of(path: Path) -> Origin:

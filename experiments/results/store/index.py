@@ -10,11 +10,11 @@ import os
 import re
 import time
 import zlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 
@@ -22,14 +22,22 @@ from splitbrain.cluster.whole_files import draft_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.results.store import checksums
 from splitbrain.experiments.results.store.checksums import SETTLED_NS, Identity
-from splitbrain.experiments.results.store.description import PLAN, SUMMARY, decoded, is_run_folder, read_description
+from splitbrain.experiments.results.store.description import (
+    METRICS_VERSION,
+    PLAN,
+    SUMMARY,
+    ShortSummary,
+    decoded,
+    is_run_folder,
+    read_description,
+)
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.marks import MARKS, Marks, read_marks
 from splitbrain.experiments.text.decoding import decode_json
 
 INDEX = ".index"
-FORMAT = 8  # of the index; it changes with the fields of `Entry`
-HEAD_BYTES = 5  # of the index: its format, and a CRC-32 of the rest
+FORMAT = 9  # of the index; it changes with the fields of `Entry`
+HEAD_BYTES = 6  # of the index: its format, METRICS_VERSION, and a CRC-32 of the rest
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
 OF_ONE_RUN = ("origin", "seed", "place", "params", "defaults")  # a plan's keys that may differ if its settings don't
@@ -38,13 +46,6 @@ SCENARIO_LABELS = ("name", "title", "place", "row", "left_out", "places_in_all")
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
 Stamp: TypeAlias = tuple[int, ...]
-
-
-class NoAnswers(NamedTuple):
-    """The longest time without answers that a run's table of harms states."""
-
-    length_ms: float | None = None  # None: that table says nothing on requests
-    is_bound: bool = False
 
 
 class Entry(msgspec.Struct, kw_only=True, array_like=True):
@@ -79,13 +80,12 @@ class Entry(msgspec.Struct, kw_only=True, array_like=True):
     settings: str = ""  # a hash: runs that share it have the same settings
     unmet: dict[str, bool | str] = {}  # the expectations that are false or unknown
     may_have_links: bool = True  # whether symbolic links may be among its top-level files
-    worst_outage: tuple[str | None, float] | None = None  # the client region with the longest outage, and that in ms
     bounds: tuple[str, ...] = ()  # those of `metrics` that are only lower bounds
     code: dict[str, str] = {}  # a hash of each of the user's Python files, by its name
     key: str = ""  # see `run_key`; "" if the sources that ran it are not known
     programs: str = ""  # a hash of the files of its programs
-    no_answers: NoAnswers | None = NoAnswers()  # None: it had an outage, and `remember` was not called yet
     lag_bounds: dict[str, str] = {}  # those of `metrics` that the machine's lag leaves open, each with its word
+    has_old_metrics: bool = False  # if so, `metrics` lacks the corrected and the new ones; see `with_todays_metrics`
 
     @property
     def setup(self) -> tuple[str, ...]:
@@ -115,51 +115,6 @@ class _Plan(msgspec.Struct):
     fabric: str = "sim"
     matrix: dict[str, Any] = {}
     params: dict[str, Any] = {}
-
-
-class _Verdict(msgspec.Struct):
-    valid: bool | str
-    reason: str = ""
-
-
-class _Expected(msgspec.Struct):
-    text: str
-    holds: bool | str
-    value: Any = None
-
-
-class _Harm(msgspec.Struct):
-    is_total: bool = False
-
-
-class _Impact(msgspec.Struct):
-    users: tuple[msgspec.Raw, ...] = ()
-    harms: tuple[_Harm, ...] = ()
-    usual_harms: tuple[_Harm, ...] = ()
-    start_harms: tuple[_Harm, ...] = ()
-    lag_factors: dict[str, float] = {}
-    version: int = 1
-
-
-class ShortSummary(msgspec.Struct):
-    """The fields of `summary.json` that the index and the tables of `sql` need."""
-
-    ok: bool = False
-    interrupted: bool = False
-    failed: str | None = None
-    too_small: bool = False
-    digest: str | None = None
-    messages: int = 0
-    wall_s: float = 0.0
-    virtual_s: float | None = None
-    metrics: dict[str, float] = {}
-    verdicts: dict[str, _Verdict] = {}
-    expect: tuple[_Expected, ...] = ()
-    impact: _Impact | None = None
-
-    @property
-    def has_lag(self) -> bool:
-        return self.too_small or (self.impact is not None and bool(self.impact.lag_factors))
 
 
 class _Cached(msgspec.Struct, array_like=True):
@@ -203,13 +158,28 @@ def entries(store: Path) -> list[Entry]:
     return sorted(rows + broken, key=lambda row: (row.created_ns, row.state != "cut off", row.folder))
 
 
-def remember(store: Path, times: Mapping[str, NoAnswers]) -> None:
-    """Keep the `no_answers` of some folders until they change. It takes the rules of harms, which no store knows."""
-    cache = _load(store)
-    if known := cache.keys() & times.keys():
-        for folder in known:
-            cache[folder].entry.no_answers = times[folder]
-        _save(store, cache.values())
+def with_todays_metrics(store: Path, listed: Sequence[Entry], *, if_named_in: str | None = None) -> list[Entry]:
+    """The entries, each with today's metrics if its recording can be read. The index then keeps those.
+
+    Args:
+        if_named_in: a condition or some names of columns. No run is measured unless they may need a metric.
+    """
+    old = [entry.folder for entry in listed if entry.has_old_metrics]
+    if not old:
+        return list(listed)
+    from splitbrain.experiments.results.store.other_releases import may_need_metrics  # lazy: few runs are old
+    from splitbrain.experiments.text.progress_line import with_progress
+
+    if if_named_in is not None and not may_need_metrics(if_named_in):
+        return list(listed)
+    measured: dict[str, _Cached] = {}
+    for name in with_progress(old, "measuring the runs of an earlier release"):
+        stamp, entry = _stamp(f"{store}/{name}"), entry_of(f"{store}/{name}", corrects=True)
+        if stamp and not entry.problem and not entry.has_old_metrics:
+            measured[name] = _Cached(stamp, entry)
+    if measured:
+        _save(store, (_load(store) | measured).values())
+    return [measured[entry.folder].entry if entry.folder in measured else entry for entry in listed]
 
 
 def _folders(store: Path) -> list[str]:
@@ -241,18 +211,24 @@ def _stamp(folder: str) -> Stamp | None:
     return (*stamp, summary.st_mtime_ns, summary.st_size, summary.st_ino)
 
 
-def entry_of(folder: str) -> Entry:
-    """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off."""
+def entry_of(folder: str, *, corrects: bool = False) -> Entry:
+    """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off.
+
+    Args:
+        corrects: measure the run if it has old metrics.
+    """
+    from splitbrain.experiments.results.store.folder import read_summary  # lazy: it imports this module
     from splitbrain.experiments.results.store.program_hashes import kept_hashes  # lazy: a current index needs neither
     from splitbrain.experiments.results.store.user_code import code_hashes
 
     try:
         description = read_description(folder)
         plan = decoded(folder, PLAN, description.plan, _Plan)
-        summary = None if description.summary is None else decoded(folder, SUMMARY, description.summary, ShortSummary)
+        content = msgspec.json.encode(read_summary(Path(folder))) if corrects else description.summary
+        summary = None if content is None else decoded(folder, SUMMARY, content, ShortSummary)
         marks = read_marks(Path(folder)) if os.path.exists(f"{folder}/{MARKS}") else Marks()
         parts = decoded(folder, PLAN, description.plan, dict[str, msgspec.Raw])
-        lag_bounds = _lag_bounds(folder, description.summary) if summary and summary.has_lag else {}
+        lag_bounds = _lag_bounds(folder, content) if summary and summary.has_lag else {}
     except StoreError as error:
         return _unreadable(Path(folder), str(error))
     entry = Entry(
@@ -332,19 +308,18 @@ def _identity(folder: Path) -> Identity:
 
 def _with_summary(entry: Entry, summary: ShortSummary) -> Entry:
     from splitbrain.experiments.measure.metrics import reading  # lazy: a current index needs no metrics
-    from splitbrain.experiments.results.store.harms import WITH_TOTAL_OUTAGES
 
     entry.state = "failed" if summary.failed is not None else "interrupted" if summary.interrupted else "complete"
     entry.ok, entry.too_small, entry.digest = summary.ok, summary.too_small, summary.digest
     entry.messages, entry.wall_s, entry.virtual_s = summary.messages, summary.wall_s, summary.virtual_s
     entry.metrics = {name: value for name, value in summary.metrics.items() if not MetricName.parse(name).labels}
-    entry.worst_outage = reading.worst_outage(summary.metrics)
+    if summary.has_old_metrics:
+        from splitbrain.experiments.results.store.other_releases import without_corrected  # lazy: few runs are old
+
+        entry.metrics, entry.has_old_metrics = without_corrected(entry.metrics), True
     entry.bounds = tuple(name for name in entry.metrics if reading.is_lower_bound(name, summary.metrics))
     entry.verdicts = {name: verdict.valid for name, verdict in summary.verdicts.items()}
     entry.unmet = {line.text: line.holds for line in summary.expect if line.holds is not True}
-    if (impact := summary.impact) and impact.users and impact.version >= WITH_TOTAL_OUTAGES:
-        has_outage = any(harm.is_total for harm in (*impact.harms, *impact.usual_harms, *impact.start_harms))
-        entry.no_answers = None if has_outage else NoAnswers(0)
     return entry
 
 
@@ -393,4 +368,4 @@ def _save(store: Path, cached: Iterable[_Cached]) -> None:
 
 
 def _head(data: bytes) -> bytes:
-    return bytes([FORMAT]) + zlib.crc32(data).to_bytes(4, "big")
+    return bytes([FORMAT, METRICS_VERSION]) + zlib.crc32(data).to_bytes(4, "big")

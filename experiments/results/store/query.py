@@ -20,10 +20,10 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.recording import parquet
 from splitbrain.experiments.measure.recording.stored_values import to_json
 from splitbrain.experiments.results.store import tables
-from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
+from splitbrain.experiments.results.store.description import SUMMARY, ShortSummary, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
-from splitbrain.experiments.results.store.folder import read_run
-from splitbrain.experiments.results.store.index import Entry, ShortSummary, entries
+from splitbrain.experiments.results.store.folder import read_run, read_summary
+from splitbrain.experiments.results.store.index import Entry, entries, with_todays_metrics
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.results.store.record_files import RecordFiles, Warn, with_unique_ids
 from splitbrain.experiments.results.store.sheet_texts import quoted_name, without_formulas
@@ -92,7 +92,7 @@ def query(
 
     Args:
         sql: one SELECT.
-        runs: the runs to include; None: all.
+        runs: the runs to include, with the metrics that these entries have; None: all, with today's metrics.
         warn: called with each warning, such as what the result leaves out and why.
         left_out: called in place of `warn` for each run or file that is left out.
 
@@ -164,6 +164,8 @@ def _run_query(
 ) -> T:
     """Call `execute` with a connection that has the query's tables. Files that can't be read are left out."""
     rows = entries(store) if runs is None else runs
+    if runs is None and reads_metrics(sql):
+        rows = with_todays_metrics(store, rows)
     for broken in (entry for entry in rows if entry.state == "unreadable"):
         left_out(broken.problem)
     readable = with_unique_ids([entry for entry in rows if entry.state != "unreadable"], warn)
@@ -235,11 +237,23 @@ def _explained(error: duckdb.Error) -> str:
     return text
 
 
+def reads_metrics(sql: str) -> bool:
+    """Whether a query may read a table that has metrics."""
+    return not _tables_in(sql).isdisjoint(("runs", "metrics"))
+
+
+def _tables_in(sql: str) -> set[str]:
+    """The tables that a query may read."""
+    if LISTS_TABLES.search(sql):
+        return set(VIEWS)
+    return VIEWS.keys() & {word.lower() for word in re.findall(r"\w+", sql)}
+
+
 def _create_tables(connection: duckdb.DuckDBPyConnection, scope: QueryScope, sql: str, may_write: Path | None) -> None:
     """Create the tables that a query names, then turn off external access and lock the configuration."""
-    words = set(VIEWS) if LISTS_TABLES.search(sql) else {word.lower() for word in re.findall(r"\w+", sql)}
+    needed = _tables_in(sql)
     for name, make in TABLES.items():
-        if name in words:
+        if name in needed:
             _table(connection, name, *make(scope))
     if scope.given:
         kinds = {name: kind for name, kind, _ in scope.given}
@@ -253,7 +267,7 @@ def _create_tables(connection: duckdb.DuckDBPyConnection, scope: QueryScope, sql
     if may_write is not None:
         connection.execute(f"SET allowed_paths = [{parquet.quoted(str(may_write.resolve()))}]")
     connection.execute("SET enable_external_access = false")
-    for name in FILES.keys() & words:
+    for name in FILES.keys() & needed:
         _view(connection, name, scope.files.paths(FILES[name]))
     connection.execute("SET lock_configuration = true")
 
@@ -313,19 +327,23 @@ def _runs(scope: QueryScope) -> Table:
     return kinds, columns
 
 
-def _summaries(scope: QueryScope) -> Iterator[tuple[str, ShortSummary]]:
+def _summaries(scope: QueryScope, *, corrects: bool = False) -> Iterator[tuple[str, ShortSummary]]:
+    """The summary of each run that has one. With `corrects`, it has today's metrics."""
     for entry in scope.runs:
         folder = scope.store / entry.folder
         try:
-            if (summary := read_description(folder).summary) is not None:
-                yield entry.run, decoded(folder, SUMMARY, summary, ShortSummary)
+            if (content := read_description(folder).summary) is not None:
+                summary = decoded(folder, SUMMARY, content, ShortSummary)
+                if corrects and summary.has_old_metrics and (today := read_summary(folder)):
+                    summary.metrics = today.metrics
+                yield entry.run, summary
         except StoreError as error:
             scope.warn(str(error))
 
 
 def _metrics(scope: QueryScope) -> Table:
     rows = []
-    for run, summary in _summaries(scope):
+    for run, summary in _summaries(scope, corrects=True):
         for metric, value in summary.metrics.items():
             name, labels = MetricName.parse(metric)
             rows.append((run, metric, name, ",".join(map("=".join, labels)), value))

@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store.description import METRICS_VERSION
 from splitbrain.experiments.results.store.harms import Impact, exits_by_key
 from splitbrain.experiments.results.store.timeline import Timeline, UserTimeline
 from splitbrain.experiments.text.plurals import counted
@@ -221,6 +222,12 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     machines: dict[str, tuple[str, ...]] = {}  # on a Ray cluster: the names of the nodes, by their machine's address
     impact: Impact | None = None  # None: not measured, as when nothing readable was recorded
     lost_clients: tuple[LostClient, ...] = ()  # those that a lost host took with it; such a run passes nothing
+    metrics_version: int = 1  # of the definitions by which `metrics` were measured
+
+    @property
+    def has_old_metrics(self) -> bool:
+        """Whether its metrics were measured by earlier definitions. `other_releases.corrected` gives today's."""
+        return bool(self.metrics) and self.metrics_version < METRICS_VERSION
 
     @property
     def state(self) -> Literal["complete", "failed", "interrupted"]:

@@ -32,8 +32,9 @@ def is_plan_current(plan: Plan, data: bytes) -> bool:
 
 
 def is_summary_current(summary: Summary) -> bool:
-    """Whether a summary needs no upgrade. Every older format has outdated harms, or none."""
-    return summary.effects is not None and summary.impact is not None and not summary.impact.is_outdated
+    """Whether a summary needs no upgrade. Every older format has old metrics, outdated harms, or none."""
+    has_harms = summary.effects is not None and summary.impact is not None and not summary.impact.is_outdated
+    return has_harms and not summary.has_old_metrics
 
 
 def is_recording_current(run: StoredRun) -> bool:

@@ -1,6 +1,7 @@
 """Upgrades a run's summary. An older format may lack any of these parts:
 
-effects.users      and the downtimes among the metrics. They are measured from the history.
+metrics            Some may also follow older definitions. They are measured from the recording, and kept in the cache.
+effects.users      They are measured from the history.
 effects.steps      The steps that fell short are found from the skips among the events.
 effects.commands   Their outcomes are found from the events, and so are their bars in the timeline.
 impact             It may also follow older rules. The harms are measured from the evidence, and kept in the cache.
@@ -11,23 +12,18 @@ A run that failed or was cut off may lack the same parts, and gets them in the s
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan.fault_traits import gives_commands
-from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.impact.runs import with_checks_and_doubles
-from splitbrain.experiments.results.overview.readings import DOWNTIME
 from splitbrain.experiments.results.store import StoredRun, StoreError, Summary
 from splitbrain.experiments.results.store.derived import remembered
 from splitbrain.experiments.results.store.harms import Impact
+from splitbrain.experiments.results.store.other_releases import corrected
 from splitbrain.experiments.results.store.recorded import recording_of
 from splitbrain.experiments.results.store.summary import Effects
-
-if TYPE_CHECKING:  # it imports numpy
-    from splitbrain.experiments.measure.users.table import Table
 
 
 def upgraded_summary(run: StoredRun) -> Summary | None:
@@ -37,46 +33,25 @@ def upgraded_summary(run: StoredRun) -> Summary | None:
     """
     if (summary := run.summary) is None:
         return None
-    for complete in (_with_table, _with_steps, _with_commands, _with_harms):
+    for complete in (_with_metrics, _with_users, _with_steps, _with_commands, _with_harms):
         with suppress(StoreError):
             summary = complete(run, summary)
             run = replace(run, summary=summary)
     return summary
 
 
-def _with_table(run: StoredRun, summary: Summary) -> Summary:
-    """The summary with `users` in its effects, and with the downtimes among its metrics."""
-    if summary.users and (DOWNTIME in summary.metrics or not summary.users.pools):
+def _with_metrics(run: StoredRun, summary: Summary) -> Summary:
+    return corrected(run.path, summary)
+
+
+def _with_users(run: StoredRun, summary: Summary) -> Summary:
+    """The summary with `users` in its effects."""
+    if summary.users:
         return summary
     from splitbrain.experiments.results.overview.users import users_of  # lazy: few runs need them
     from splitbrain.experiments.results.store.users import load_table
 
-    table = load_table(run)
-    effects = replace(summary.effects or Effects(), users=users_of(table))
-    return replace(summary, effects=effects, metrics=_with_downtimes(summary.metrics, table))
-
-
-def _with_downtimes(stored_metrics: Mapping[str, float], table: Table) -> dict[str, float]:
-    """The metrics with the downtimes that they lack: of all users, by region, and by workload if there are several."""
-    groups = table.groups()
-    has_several_workloads = len({group.workload for group in groups}) > 1
-    selections: set[tuple[str | None, str | None]] = set()  # a region and a workload; None selects all
-    for group in groups:
-        selections |= {(None, None), (group.region, None)}
-        if has_several_workloads:
-            selections |= {(None, group.workload), (group.region, group.workload)}
-    metrics = dict(stored_metrics)
-    for region, workload in sorted(selections, key=str):
-        name = MetricName(DOWNTIME).with_labels(region=region, workload=workload)
-        if str(name) in metrics:
-            continue
-        selected = table.groups(region, workload)
-        downtime_ms = table.downtime_ms(selected)
-        if downtime_ms is not None:
-            metrics[str(name)] = downtime_ms
-            if table.is_lower_bound(selected):
-                metrics[str(name._replace(metric="downtime_is_bound"))] = 1
-    return metrics
+    return replace(summary, effects=replace(summary.effects or Effects(), users=users_of(load_table(run))))
 
 
 def _with_steps(run: StoredRun, summary: Summary) -> Summary:

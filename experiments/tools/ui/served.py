@@ -14,7 +14,7 @@ from werkzeug.exceptions import NotFound
 
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import StoredRun, StoreError
-from splitbrain.experiments.results.store.index import FOLDER_NAME, Entry, entries
+from splitbrain.experiments.results.store.index import FOLDER_NAME, Entry, entries, with_todays_metrics
 
 LEADS_OUT = "is not served, because a symbolic link may lead out of the store; replace the link by a copy"
 _listing = threading.Lock()
@@ -38,12 +38,13 @@ def served_entries() -> list[Entry]:
     if "entries" not in g:
         folder, listed = store(), entries(store())
         links = {child.name for child in os.scandir(folder) if child.is_symlink()} if listed else set()
-        g.entries = [
+        served = [
             Entry(folder=entry.folder, problem=f"{entry.folder} {LEADS_OUT}")
             if (entry.may_have_links or entry.folder in links) and _leads_out(folder / entry.folder)
             else entry
             for entry in listed
         ]
+        g.entries = with_todays_metrics(folder, served)
     found: list[Entry] = g.entries
     return found
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.views.notebook.plots import PLOTS, Plot, spread
 
 def unknown_metric(runs: Sequence[StoredRun], metric: str) -> str:
     """The warning for a name that is no metric, with those that the runs have; else empty."""
-    measured = {name for run in runs if run.stored_summary for name in run.stored_summary.metrics}
+    measured = {name for run in runs for name in run.metrics}
     if metric in measured or metric in METRICS:
         return ""
     names = sorted({MetricName.parse(name).metric for name in measured})
@@ -35,7 +35,7 @@ def design_plot(runs: Sequence[StoredRun], metric: str) -> Plot:
         for index in names.order:
             design = names.screen_titles[index]
             for run in sides[index].runs:
-                scenario, metrics = scenario_of(run.plan), run.stored_summary.metrics if run.stored_summary else {}
+                scenario, metrics = scenario_of(run.plan), run.metrics
                 title = f"{design} {scenario.selector}" if scenario else design
                 values.setdefault(title, []).append(metrics.get(metric))
                 bounds.setdefault(title, []).append(is_lower_bound(metric, metrics))

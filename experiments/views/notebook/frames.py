@@ -38,6 +38,6 @@ def summary_rows(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
         identity = {"run": run.origin.run, "variant": run.plan.variant, "seed": run.plan.seed}
         summary = run.stored_summary
         identity |= {"fabric": run.plan.fabric, "ok": summary.ok if summary else None}
-        values = run.plan.params | (summary.metrics if summary else {})
+        values = run.plan.params | run.metrics
         rows.append(identity | values | identity)  # twice: its columns come first, and beat a parameter `seed`
     return rows

@@ -35,7 +35,7 @@ def test_the_reasons_count_every_request_that_did_not_succeed(tmp_path, clients)
     summary = stored(tmp_path, workload={"register": CUT["workload"]["register"] | clients}).summary
     reasons, metrics = summary.effects.reasons, summary.metrics
     assert ("never sent" in reasons) == bool(clients)
-    assert sum(reasons.values()) == metrics["failed"] + metrics["unknown_outcomes"] + metrics["unsent"]
+    assert sum(reasons.values()) == metrics["failed"]
 
 
 def test_a_history_in_a_file_has_the_same_timeline(tmp_path, monkeypatch):
@@ -53,7 +53,9 @@ def test_a_closed_loop_is_down_while_its_clients_wait(tmp_path):
 
 def test_a_run_that_stored_no_users_gets_the_same_from_its_history(tmp_path):
     run = stored(tmp_path)
-    summary = upgraded_summary(replace(run, summary=replace(run.summary, effects=None, metrics={})))
+    summary = upgraded_summary(
+        replace(run, summary=replace(run.summary, effects=None, metrics={"ok": 1}, metrics_version=1))
+    )
     assert (summary.users, summary.metrics["downtime_ms"]) == (run.summary.users, run.summary.metrics["downtime_ms"])
 
 

@@ -47,15 +47,15 @@ def test_a_run_opens_in_todays_format_and_its_files_stay_as_they_were(release, t
     assert contents(folder) == before
 
 
-def test_listing_and_checking_a_run_upgrade_no_summary(tmp_path, monkeypatch):
+def test_only_what_shows_a_runs_metrics_reads_its_history(tmp_path, monkeypatch):
     folder = copy_of_run(RELEASES[0], tmp_path)
     monkeypatch.setattr(upgrade, "upgraded_summary", None)
     assert called("check", "@last", store=tmp_path).code == 0
     monkeypatch.setattr(tables, "read_history", None)
-    assert called("list", store=tmp_path).code == called("sql", "SELECT * FROM settings", store=tmp_path).code == 0
+    assert called("list", "groups", store=tmp_path).code == 0
+    assert called("sql", "SELECT * FROM settings", store=tmp_path).code == 0
     (run,) = splitbrain.load_runs(folder.name, store=tmp_path).runs
     assert run.ok
-    assert "downtime_ms" not in run.metrics
 
 
 def test_a_copy_for_another_process_has_both_summaries(tmp_path):

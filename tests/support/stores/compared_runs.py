@@ -9,6 +9,7 @@ from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.results.store import Expected, Origin, StoredRun, Summary
+from splitbrain.experiments.results.store.description import METRICS_VERSION
 
 PLAN = Plan(
     experiment="made-up",
@@ -42,6 +43,7 @@ def stored(seed: int = 1, metrics: dict[str, float] | None = None, **more: Any) 
             "params": plan.params,
             "digest": f"digest of {number}",
             "metrics": metrics or {},
+            "metrics_version": METRICS_VERSION,
             "ok": True,
             **more,
         }

@@ -16,6 +16,7 @@ from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Recording, record
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import StoredRun, Summary, create, tables
+from splitbrain.experiments.results.store.description import METRICS_VERSION
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
 SECOND = 1_000_000_000
@@ -56,6 +57,7 @@ def made_run(
             "seed": plan.seed,
             "params": plan.params,
             "digest": "d" * 32,
+            "metrics_version": METRICS_VERSION,
             "ok": True,
         }
         folder.finish(Summary(**(whole | {"verdicts": verdicts or {}} | summary)))

@@ -8,6 +8,7 @@ import msgspec
 
 from splitbrain.experiments.define.plan import ClusterSettings, PartPlan, Plan, WorkloadPlan
 from splitbrain.experiments.results.store import Origin, Summary
+from splitbrain.experiments.results.store.description import METRICS_VERSION
 from splitbrain.experiments.results.store.folder import JOURNALS
 from splitbrain.experiments.results.store.index import LOCK, PLAN, SUMMARY
 
@@ -55,6 +56,7 @@ def make_run(
                 "params": plan.params,
                 "digest": f"d{number}",
                 "metrics": metrics,
+                "metrics_version": METRICS_VERSION,
                 "ok": True,
                 **more,
             }
