@@ -234,23 +234,16 @@ def test_a_screen_that_is_too_long_keeps_the_leaders_strip_and_its_empty_lines(t
 CLOSED = "{name: closed, register: {clients: 1, timeout: 3s, mix: {write: 100%}}}"
 
 
-@pytest.mark.parametrize(
-    ("workloads", "has_availability"), [(CLOSED, False), (f"{CLOSED}, {{name: open, register: {{rate: 9/s}}}}", True)]
-)
-def test_a_closed_loop_has_its_time_served_in_place_of_its_availability(tmp_path, workloads, has_availability):
+@pytest.mark.parametrize("workloads", [CLOSED, f"{CLOSED}, {{name: open, register: {{rate: 9/s, timeout: 3s}}}}"])
+def test_the_availability_of_a_closed_loop_is_its_time_served(tmp_path, workloads):
     """Its one client waits for two seconds of four, and all its requests are answered."""
     out = screen_of(
         tmp_path,
         f"system: raft\ncluster: {{nodes: 1}}\nworkload: [{workloads}]\n"
         "chaos: [{at: 2s, pause: {nodes: n1}, for: 2s}]\n",
     )
-    assert re.search(r"^time served +50%$", out, re.MULTILINE), out
-    assert ("\navailability " in out) == has_availability
-
-
-def test_an_open_loop_has_no_time_served(tmp_path):
-    out = splitbrain("run", write(tmp_path)).out
-    assert ("\navailability " in out, "time served" in out) == (True, False)
+    assert re.search(r"^availability +50%$", out, re.MULTILINE), out
+    assert "time served" not in out
 
 
 def test_full_prints_what_show_prints(tmp_path):

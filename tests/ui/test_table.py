@@ -173,16 +173,13 @@ def test_downtime_is_shown_only_on_request_and_with_its_margin(client_of, swept_
     assert "downtime (late_margin 1s) against cluster.fsync" in shown(client, "/compare", y="downtime_ms")
 
 
-def test_the_outage_is_ranked_by_the_worst_region(client_of, swept_once, altered):
+def test_the_outage_is_ranked_by_its_metric(client_of, swept_once, altered):
     for number, entry in enumerate(altered):
-        entry.metrics |= {"availability": 1, "longest_outage_ms": 100 + number}
-        entry.worst_outage = ("eu", 9000 - number)
-    page = shown(client_of(swept_once), sort="longest_outage_ms[worst region]")
-    (best,) = starred(page, "longest outage, worst region")
+        entry.metrics |= {"availability": 1, "longest_outage_ms": 9000 - number}
+    page = shown(client_of(swept_once), sort="longest_outage_ms")
+    (best,) = starred(page, "longest outage")
     assert best.startswith("8,997 ms")  # of the last run of Raft; Dynamo's are not ranked
-    assert ">in eu<" in best
     assert "<strong>8,997 ms</strong>" in page
-    assert not starred(page, "longest outage")
 
 
 def test_a_lower_bound_is_marked_and_never_the_best(client_of, swept_once, altered):

@@ -1,4 +1,4 @@
-"""What views must know to show a run's metrics: which values are bounds, and whose outage was the longest."""
+"""What views must know to show a run's metrics: which values are bounds."""
 
 from collections.abc import Mapping
 
@@ -13,9 +13,6 @@ _BOUND_IF = {
 
 LOSSES = ("writes_lost", "writes_missing", "lost_messages", "undelivered_messages", "events_lost", "items_lost")
 """The metrics that count the data which is missing at the end. A file that asks for one gets a final phase."""
-
-WORST_OUTAGE = "longest_outage_ms[worst region]"
-"""Views use this name like a metric's. Without a label, an outage is only the time in which no region is served."""
 
 
 def may_be_bound(name: str) -> bool:
@@ -54,15 +51,3 @@ def may_hide_losses(name: str, metrics: Mapping[str, float | None]) -> bool:
 def shows_lost_writes(metrics: Mapping[str, float | None]) -> bool:
     """Whether a run's `writes_lost` is exact, or has losses that `writes_missing` lacks."""
     return counts_all_losses(metrics) or bool(metrics.get("writes_lost") and not metrics.get("writes_missing"))
-
-
-def worst_outage(metrics: Mapping[str, float | None]) -> tuple[str | None, float] | None:
-    """The region with the longest outage, and that outage in ms. The region is None unless clients are in several."""
-    of_regions = {}
-    for name, value in metrics.items():
-        match MetricName.parse(name):
-            case "longest_outage_ms", [("region", region)] if value is not None:
-                of_regions[region] = value
-    if len(of_regions) > 1:
-        return max(of_regions.items(), key=lambda pair: pair[1])
-    return None if (overall_ms := metrics.get("longest_outage_ms")) is None else (None, overall_ms)

@@ -9,7 +9,7 @@ from splitbrain.experiments.measure.metrics.reading import may_hide_losses
 from splitbrain.experiments.measure.over_seeds import over_seeds
 from splitbrain.experiments.results.harms.cells.user_names import users_text
 from splitbrain.experiments.results.overview.cell import Row, VariantCell, cell_of
-from splitbrain.experiments.results.overview.readings import ANSWERED, DOWNTIME, over_summaries
+from splitbrain.experiments.results.overview.readings import ANSWERED, DOWNTIME, REFUSED, over_summaries
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.timeline import PoolSteps, UserGroup, UserTimeline
 
@@ -47,7 +47,7 @@ def _stored_cell(name: str, runs: Sequence[Summary]) -> VariantCell:
         return VariantCell("none found")
     cell = cell_of(name, over_summaries(name, runs))
     if name == ANSWERED:
-        refused = over_seeds(map(refused_share, runs))
+        refused = over_seeds(run.metrics.get(REFUSED) for run in runs)
         if refused and refused.median:
             return cell._replace(note=f"but {short_value(ANSWERED, refused.median)} refused")
     return cell
@@ -70,12 +70,6 @@ def _is_downtime_built_in(run: Summary) -> bool:
 
 def _longest_downtime_ms(pools: Sequence[PoolSteps]) -> float | None:
     return max((pool.downtime_ms for pool in pools), default=None)
-
-
-def refused_share(run: Summary) -> float:
-    """The share of a run's requests that a service refused."""
-    due = run.metrics.get("operations", 0) + run.metrics.get("unsent", 0)
-    return run.effects.refused / due if run.effects and due else 0
 
 
 def _downtime_cell(pools_by_run: Sequence[Sequence[PoolSteps]]) -> VariantCell:

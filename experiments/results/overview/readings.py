@@ -1,18 +1,11 @@
-"""A metric of one or more runs as every view shows it: over the seeds, with bounds marked, and for the worst region."""
+"""A metric of one or more runs as every view shows it: over the seeds, and with bounds marked."""
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from typing import TypeAlias
 
 from splitbrain.experiments.measure.metrics import KEY_METRICS
-from splitbrain.experiments.measure.metrics.reading import WORST_OUTAGE as WORST_OUTAGE
-from splitbrain.experiments.measure.metrics.reading import (
-    counts_all_losses,
-    is_lower_bound,
-    shows_lost_writes,
-    worst_outage,
-)
+from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound, shows_lost_writes
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.results.store.lag import with_lag_bound
 from splitbrain.experiments.results.store.summary import Summary
@@ -26,6 +19,7 @@ Variants: TypeAlias = Mapping[str, Sequence[Metrics]]
 LOST, MISSING = "writes_lost", "writes_missing"
 OUTAGE, STALE, STALE_AGE = "longest_outage_ms", "stale_reads_share", "stale_age_max_ms"
 ANSWERED, DOWNTIME, P50, P99 = "availability", "downtime_ms", "latency_p50_ms", "latency_p99_ms"
+NO_ANSWERS, REFUSED = "no_answers_ms", "refused_share"
 THROUGHPUT, ELECTIONS = "throughput_ops_s", "elections"
 USUAL = (ANSWERED, THROUGHPUT, P50, P99, ELECTIONS)  # the numbers below the cells of one or two designs
 
@@ -45,30 +39,9 @@ def key_metrics(runs: Iterable[Metrics]) -> list[str]:
     return names
 
 
-def as_in_cells(names: Iterable[str], summaries: Iterable[Summary | None]) -> list[str]:
-    """These metrics without those on stale reads, if a run's table of harms means something else by that word.
-
-    In a store that keeps only the last write, the metrics call a read of that write stale if it lacks a sibling.
-    """
-    if any(summary and summary.impact and summary.impact.keeps_last_write for summary in summaries):
-        return [name for name in names if name not in (STALE, STALE_AGE)]
-    return list(names)
-
-
-def value_in(name: str, metrics: Metrics) -> float | None:
-    """The value of a metric, or of WORST_OUTAGE, in one run."""
-    if name != WORST_OUTAGE:
-        return metrics.get(name)
-    worst = worst_outage(metrics)
-    if worst is None:
-        return None
-    _, outage_ms = worst
-    return outage_ms
-
-
 def over_runs(name: str, runs: Sequence[Metrics]) -> OverSeeds | None:
     """A metric over the runs of one variant; None if no run has it."""
-    return over_seeds((value_in(name, run) for run in runs), (is_lower_bound(name, run) for run in runs))
+    return over_seeds((run.get(name) for run in runs), (is_lower_bound(name, run) for run in runs))
 
 
 def over_summaries(name: str, summaries: Sequence[Summary | None]) -> OverSeeds | None:
@@ -91,17 +64,3 @@ def summary_text(name: str, summaries: Sequence[Summary | None], number: Callabl
     """The `metric_text` of some runs, which is a bound if lag leaves it open: `under 12 ms`."""
     values = over_summaries(name, summaries)
     return values.text(partial(number, name)) if values else ""
-
-
-def worst_regions(outages: Iterable[tuple[str | None, float] | None]) -> list[str]:
-    """Where the worst outages of some runs were, the most frequent region first."""
-    counts = Counter(region for region, outage_ms in filter(None, outages) if region and outage_ms)
-    return [region for region, _ in counts.most_common()]
-
-
-def regions_text(outages: Iterable[tuple[str | None, float] | None]) -> str:
-    """Those regions in words: `in eu-west-1 or us-east-1`."""
-    regions = worst_regions(outages)
-    if len(regions) > 2:
-        return f"in {regions[0]} or {len(regions) - 1} others"
-    return f"in {' or '.join(regions)}" if regions else ""

@@ -41,8 +41,6 @@ from splitbrain.experiments.results.overview.readings import (
     P99,
     STALE,
     THROUGHPUT,
-    WORST_OUTAGE,
-    as_in_cells,
     key_metrics,
 )
 from splitbrain.experiments.results.overview.user_rows import detailed_rows
@@ -232,8 +230,8 @@ def named_metrics(plans: Iterable[Plan]) -> list[str]:
 
 def showable_metrics(plans: Iterable[Plan], names: Iterable[str]) -> list[str]:
     """Those of a run's metrics that an overview of some runs of these plans may choose, and all without labels."""
-    named = {*named_metrics(plans), WORST_OUTAGE}
-    return [name for name in (*names, WORST_OUTAGE) if name in named or _is_standard(MetricName.parse(name))]
+    named = set(named_metrics(plans))
+    return [name for name in names if name in named or _is_standard(MetricName.parse(name))]
 
 
 def _is_standard(name: MetricName) -> bool:
@@ -255,7 +253,7 @@ def _metric_rows(plans: Sequence[Plan], columns: Columns, named: Sequence[str]) 
     """What users saw, then the metrics that the files name or define."""
     measured = [run.metrics for runs in columns for run in runs]
     losses = [name for name in key_metrics(measured) if name in (LOST, MISSING)]
-    usual = as_in_cells([STALE, *losses], (run for runs in columns for run in runs))
+    usual = [STALE, *losses]
     if any(metrics.get(TWO_LEADERS) for metrics in measured):
         usual.append(TWO_LEADERS)
     return detailed_rows(columns, usual, named, plans=plans)

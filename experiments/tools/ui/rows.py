@@ -11,7 +11,6 @@ from splitbrain.experiments.compare.sides.titles import name_designs
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.spec.amounts import natural_order
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
-from splitbrain.experiments.results.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.tools.ui.layout import address
 from splitbrain.experiments.tools.ui.run_settings import designs_among, distinct, settings_of
@@ -77,7 +76,7 @@ class Row(NamedTuple):
         """A metric over its runs. Unfinished runs have a value only if there is no other."""
         runs = self.current
         has_complete = any(entry.state == "complete" for entry in runs)
-        values = (value_of(one, metric) if one.state == "complete" or not has_complete else None for one in runs)
+        values = (one.metrics.get(metric) if one.state == "complete" or not has_complete else None for one in runs)
         spread = over_seeds(values, (metric in entry.bounds for entry in runs))
         words = [entry.lag_bounds[metric] for entry in runs if metric in entry.lag_bounds]
         return spread._replace(lag_bound=words[0]) if spread and 2 * len(words) >= len(runs) else spread
@@ -85,9 +84,9 @@ class Row(NamedTuple):
     def value(self, metric: str) -> float | None:
         """A metric's median, as in `over_seeds` but faster: a ranking needs it of every row."""
         if len(self.entries) == 1:
-            return value_of(self.entries[0], metric)
+            return self.entries[0].metrics.get(metric)
         whole = [entry for entry in self.entries if entry.state == "complete"] or self.entries
-        values = [value for entry in whole if (value := value_of(entry, metric)) is not None]
+        values = [entry.metrics[metric] for entry in whole if metric in entry.metrics]
         return median(values) if values else None
 
     def is_bound(self, metric: str) -> bool:
@@ -102,13 +101,6 @@ class Row(NamedTuple):
         """The values of a setting, as text."""
         values = {settings_of(entry).get(path, "") for entry in distinct(self.entries)}
         return ", ".join(sorted(values - {""}, key=natural_order))
-
-
-def value_of(entry: Entry, metric: str) -> float | None:
-    """The value of a metric, or of WORST_OUTAGE, in one run."""
-    if metric == WORST_OUTAGE:
-        return entry.worst_outage[1] if entry.worst_outage else None
-    return entry.metrics.get(metric)
 
 
 def variant_key(entry: Entry) -> Hashable:

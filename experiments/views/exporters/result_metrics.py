@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metrics import own_among
 from splitbrain.experiments.results.meters.meters import Metric
-from splitbrain.experiments.results.overview.readings import value_in
 from splitbrain.experiments.results.overview.results import results_by_check, showable_metrics
 from splitbrain.experiments.results.store import Summary
 
@@ -27,7 +26,6 @@ def result_metrics(summary: Summary, plans: Iterable[Plan]) -> Iterator[Metric]:
         if verdict.valid != "unknown":
             yield metric("splitbrain_check_passed", verdict.valid, check=check)
     for name in showable_metrics(plans, summary.metrics):
-        if (value := value_in(name, summary.metrics)) is not None:
-            yield metric("splitbrain_run_metric", value, name=name)
+        yield metric("splitbrain_run_metric", summary.metrics[name], name=name)
     for name in own_among(summary.metrics):
         yield metric("splitbrain_own_metric", summary.metrics[name], name=name)

@@ -5,7 +5,7 @@ from math import ceil
 from typing import NamedTuple
 
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.results.overview.readings import STALE, as_in_cells, over_runs
+from splitbrain.experiments.results.overview.readings import STALE, over_runs
 from splitbrain.experiments.results.store import Summary
 
 LATENCY = "latency_mean_ms"  # with fast reads and slow writes, the median jumps from one to the other
@@ -22,9 +22,7 @@ class Point(NamedTuple):
 
 
 def chart_points(settings: Mapping[str, Sequence[Summary]]) -> list[Point]:
-    """The points that a screen draws; none if its cells mean something else by stale than the metric does."""
-    if not as_in_cells([STALE], (summary for summaries in settings.values() for summary in summaries)):
-        return []
+    """The `points_of` the summaries of each setting."""
     return points_of({name: [summary.metrics for summary in summaries] for name, summaries in settings.items()})
 
 

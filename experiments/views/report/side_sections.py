@@ -15,7 +15,7 @@ from splitbrain.experiments.results.overview.check_results import result_word
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.overview.measured import metrics_named
-from splitbrain.experiments.results.overview.readings import Metrics, as_in_cells, key_metrics, summary_text, value_in
+from splitbrain.experiments.results.overview.readings import Metrics, key_metrics, summary_text
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.what_ran import what_sides_ran
 from splitbrain.experiments.views.overview.surfaces import surfaces
@@ -77,8 +77,7 @@ def what_ran(columns: Sequence[Runs], commands: dict[str, str]) -> Markup:
 
 def metrics_of(runs: Sequence[StoredRun]) -> list[str]:
     """The metrics that the file names, then the usual ones; only those that some run has."""
-    names = metrics_named((run.plan, run.summary.metrics if run.summary else {}) for run in runs)
-    return as_in_cells(names, (run.summary for run in runs))
+    return metrics_named((run.plan, run.summary.metrics if run.summary else {}) for run in runs)
 
 
 def metric_table(columns: Sequence[Runs], metrics: list[str]) -> Markup:
@@ -151,7 +150,7 @@ def distribution(columns: Sequence[Runs], metric: str) -> Markup:
     for side in columns:
         titles = [f"{run.origin.run}, seed {run.plan.seed}" for run in side.runs]
         by_run = list(zip(titles, measured(side.runs), strict=True))
-        rows[side.name] = [(title, value_in(metric, metrics)) for title, metrics in by_run]
+        rows[side.name] = [(title, metrics.get(metric)) for title, metrics in by_run]
         bounds |= {title for title, metrics in by_run if is_lower_bound(metric, metrics)}
     return strip(metric, rows, bounds=bounds)
 
@@ -171,8 +170,7 @@ def run_list(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup:
     named = [(name, run) for name, of_side in columns for run in of_side]
     runs = [run for _, run in named]
     values = measured(runs)
-    usual = as_in_cells(key_metrics(values), (run.summary for run in runs))
-    shown = [name for name in usual if any(value_in(name, run) is not None for run in values)]
+    shown = [name for name in key_metrics(values) if any(name in run for run in values)]
     rows: list[list[Child]] = []
     for side, run in named[:RUNS_SHOWN]:
         summary = run.summary

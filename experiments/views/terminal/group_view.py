@@ -23,7 +23,7 @@ from splitbrain.experiments.results.overview.error_rows import reason_rows
 from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.measured import metrics_named
-from splitbrain.experiments.results.overview.readings import Variants, as_in_cells, over_runs, summary_text
+from splitbrain.experiments.results.overview.readings import Variants, over_runs, summary_text
 from splitbrain.experiments.results.overview.results import group_verdict, named_metrics
 from splitbrain.experiments.results.overview.user_rows import detailed_rows, region_rows
 from splitbrain.experiments.results.store.summary import GroupExpected, Summary
@@ -211,8 +211,7 @@ def _runs(done: Sequence[Finished]) -> TextTable:
     own = list(dict.fromkeys(name for run in done for name in (*run.plan.metrics, *run.plan.meters)))[:OWN_SHOWN]
     shown = [*SHOWN, *own]
     if len(side_by_side(done)) == 1:
-        consistency = as_in_cells(CONSISTENCY_METRICS, (run.summary for run in done))
-        shown += [name for name in consistency if any(run.summary.metrics.get(name) for run in done)]
+        shown += [name for name in CONSISTENCY_METRICS if any(run.summary.metrics.get(name) for run in done)]
     table = plain_table("run", "variant", "fabric", "seed", "", *(HEADS.get(name, name) for name in shown), *last)
     table.columns[4].no_wrap = True
     for column in table.columns[5 : 5 + len(shown)]:
@@ -245,8 +244,7 @@ def _metrics_grid(done: Sequence[Finished], variants: Mapping[str, Sequence[Summ
     """The table of the variants: what users saw, the other key metrics, and those that the file names."""
     columns = list(variants.values())
     plans = [run.plan for run in done]
-    named = metrics_named((run.plan, run.summary.metrics) for run in done)
-    usual = as_in_cells(named, (run.summary for run in done))
+    usual = metrics_named((run.plan, run.summary.metrics) for run in done)
     rows = detailed_rows(columns, usual, named_metrics(plans), plans=plans)
     if not any(plan.chaos for plan in plans):  # otherwise the table of phases has the regions
         rows += [row for row in region_rows(columns) if row not in rows]

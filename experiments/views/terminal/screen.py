@@ -1,23 +1,19 @@
 """The screen of `run` and `sweep`. It has a fixed shape, and ends with its answer."""
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from enum import IntEnum
 from functools import cache, partial
 from itertools import product
 
-from msgspec.structs import replace
 from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_not_repeatable
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
-from splitbrain.experiments.results.opening import open_run
-from splitbrain.experiments.results.overview.cell import Row, VariantCell
 from splitbrain.experiments.results.overview.readings import USUAL
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.overview.metric_lines import metric_rows, usual_rows
@@ -74,7 +70,7 @@ def print_screen(
     table_width = whole_width(out) if ending.is_table and not is_whole else width
     answer = ending.lines(table_width)
     has_requests = any(run.impact.users for runs in variants.values() for run in runs)
-    usual = _usual_rows(done, variants) if len(variants) == 1 and has_requests else []
+    usual = usual_rows(variants) if len(variants) == 1 and has_requests else []
     periods = cache(partial(PeriodsView, variants))
 
     @cache
@@ -115,23 +111,6 @@ def print_screen(
         if is_whole or height(lines, max(table_width, COLUMNS)) <= most:
             break
     print_lines(out, lines)
-
-
-def _usual_rows(done: Sequence[Finished], variants: Mapping[str, Sequence[Run]]) -> list[Row]:
-    """The usual numbers of a single design. A closed loop has its time served in place of its availability."""
-    rows = usual_rows(variants)
-    if not any(run.summary.users and run.summary.users.closed_loops for run in done):
-        return rows
-    from splitbrain.experiments.compare.designs import time_served  # lazy: few runs have a closed loop
-
-    try:
-        runs = [replace(open_run(run.path), plan=run.plan) for run in done]
-    except StoreError:
-        return rows
-    if not (text := time_served.time_served_text(runs)):
-        return rows
-    rows = [row for row in rows if row.name not in time_served.replaced_metrics(runs)]
-    return [Row(time_served.TITLE, time_served.TITLE, (VariantCell(text),)), *rows]
 
 
 def _joined(parts: Sequence[Lines]) -> list[Text | str]:

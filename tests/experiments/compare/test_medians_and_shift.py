@@ -41,7 +41,8 @@ def test_a_downtime_is_a_bound_in_the_runs_that_say_so():
 
 def test_the_region_that_was_worst_most_often_comes_first_and_no_outage_names_none():
     def run(**outages_ms):
-        return stored(1, {f"longest_outage_ms[region={region}]": ms for region, ms in outages_ms.items()})
+        by_region = {f"longest_outage_ms[region={region}]": ms for region, ms in outages_ms.items()}
+        return stored(1, by_region | {"longest_outage_ms": max(outages_ms.values())})
 
     outage = outage_of([run(eu=900, us=5), run(eu=1, us=30), run(ap=0, us=0), run(eu=2, us=70), stored()])
     assert (outage.regions, outage.spread[:3], outage.spread.known) == (("us", "eu"), (50, 0, 900), 4)

@@ -15,7 +15,6 @@ from splitbrain.experiments.compare.users.measures import MEASURES
 from splitbrain.experiments.compare.words import CHANGE_HEADS
 from splitbrain.experiments.measure.metric_titles import title_of, title_with_unit
 from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.measure.metrics.reading import WORST_OUTAGE
 from splitbrain.experiments.measure.over_seeds import statistic_name
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.views.reference import column_titles
@@ -95,7 +94,6 @@ def test_each_title_in_the_data_of_tables_is_explained():
     titles += [measure.title for measure in MEASURES]
     titles += [
         statistic_name(5),
-        title_of(WORST_OUTAGE),
         "not tested or not done",
         "lowest availability",
         "usual latency",
@@ -122,17 +120,17 @@ def test_each_form_of_a_metrics_title_gives_the_metric(name):
 
 @pytest.mark.parametrize(
     ("title", "name"),
-    [("no answers", "no-answers"), ("share served", "share-served"), ("election timeout", "election_timeout")],
+    [("no answers", "no_answers_ms"), ("share served", "share-served"), ("election timeout", "election_timeout")],
 )
 def test_a_title_needs_no_quotes(title, name):
     assert splitbrain("explain", *title.split(), "--json").document["terms"][0]["name"] == name
 
 
-@pytest.mark.parametrize("title", ["no answers", "longest_outage_ms", "downtime_ms", "worst region"])
-def test_each_value_of_outages_says_how_the_four_differ(title):
+@pytest.mark.parametrize("title", ["no answers", "longest_outage_ms", "downtime_ms", "no_answers_ms"])
+def test_each_value_of_outages_says_how_the_three_differ(title):
     paragraph = column_titles.find(title)[-1].paragraph
     heads = [line.split("|")[1].strip() for line in paragraph.splitlines()[4:]]
-    assert heads == ["no answers", "longest_outage_ms", "worst region", "downtime_ms"]
+    assert heads == ["no_answers_ms", "longest_outage_ms", "downtime_ms"]
 
 
 @pytest.mark.parametrize("term", ["seed", "expectation"])

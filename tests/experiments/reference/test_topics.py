@@ -68,7 +68,7 @@ def test_each_title_belongs_to_one_metric():
         ("answered", "availability"),
         ("availability", "availability"),
         ("time without a leader", "leaderless_ms"),
-        ("longest outage, worst region", "longest_outage_ms"),
+        ("longest outage, from eu", "longest_outage_ms"),
     ],
 )
 def test_explain_gives_the_identifier_and_the_title(word, metric):

@@ -1,20 +1,13 @@
-"""Bounds, missing seeds, the worst region and groups by first leader, as views show them."""
+"""Bounds, missing seeds and groups by first leader, as views show them."""
 
 from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
-from splitbrain.experiments.measure.metrics.reading import worst_outage
 from splitbrain.experiments.results.judge.claims import Measured
 from splitbrain.experiments.results.overview.formatting import precise_value, recovery_text
-from splitbrain.experiments.results.overview.readings import (
-    WORST_OUTAGE,
-    key_metrics,
-    metric_text,
-    over_runs,
-    regions_text,
-)
+from splitbrain.experiments.results.overview.readings import key_metrics, metric_text, over_runs
 from splitbrain.experiments.results.store.summary import FaultEffect
 from splitbrain.experiments.views.notebook.plots import spread
 from splitbrain.experiments.views.overview.claim_words import with_range
@@ -25,27 +18,8 @@ from splitbrain.experiments.views.report.sweep_chart import Dot, sweep_chart
 RECOVERY = "recovery_max_ms"
 
 
-def outages(**regions_ms):
-    return {"longest_outage_ms": 100} | {f"longest_outage_ms[region={name}]": ms for name, ms in regions_ms.items()}
-
-
-@pytest.mark.parametrize(
-    ("runs", "text"),
-    [
-        ([outages(eu=8100, us=200)], "8.1 s in eu"),
-        ([outages(eu=8000, us=200), outages(eu=1, us=2000), outages(eu=9000, us=1)], "8 s (2 to 9) in eu or us"),
-        ([outages(eu=0, us=0)], "0 ms"),
-        ([outages(eu=100)], "100 ms"),
-    ],
-)
-def test_the_outage_is_that_of_the_worst_region(runs, text):
-    where = regions_text(map(worst_outage, runs))
-    assert f"{metric_text(WORST_OUTAGE, runs, precise_value)} {where}".rstrip() == text
-
-
-def test_only_runs_with_several_regions_have_a_worst_one():
-    assert WORST_OUTAGE not in key_metrics([outages(eu=100)])
-    assert "longest_outage_ms" not in key_metrics([outages(eu=100), outages(eu=100, us=100)])
+def test_the_key_metrics_leave_outages_to_the_table_of_harms():
+    assert "longest_outage_ms" not in key_metrics([{"longest_outage_ms": 100}])
 
 
 @pytest.mark.parametrize(

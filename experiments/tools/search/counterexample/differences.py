@@ -4,15 +4,15 @@ from collections.abc import Iterator
 from math import sqrt
 from typing import Literal, NamedTuple
 
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.cells.phrases import grave_text
-from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.check_results import other_expectations
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.readings import DOWNTIME, OUTAGE, metric_text
+from splitbrain.experiments.results.overview.readings import DOWNTIME, NO_ANSWERS, OUTAGE, metric_text
 from splitbrain.experiments.results.overview.results import named_metrics
 from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.results.store.summary import Effects, Summary
@@ -27,7 +27,7 @@ REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report,
     "latency_p99_ms": (1, 1.0, 1.2),
     "elections": (1, 1.0, 1.0),
 }
-NO_ANSWERS = "no answers"
+NO_ANSWERS_TITLE = "no answers"
 
 
 class Difference(NamedTuple):
@@ -142,14 +142,15 @@ def _done_by_command(run: Run) -> dict[str, list[bool]]:
 def _outages(run: Run, without: Run) -> Iterator[Difference]:
     (length_ms, text), (without_ms, text_without) = _no_answers(run), _no_answers(without)
     if _is_worse(OUTAGE, length_ms, without_ms):
-        yield Difference("outage", NO_ANSWERS, length_ms, without_ms, f"{NO_ANSWERS}: {text}", text_without)
+        yield Difference("outage", NO_ANSWERS_TITLE, length_ms, without_ms, f"{NO_ANSWERS_TITLE}: {text}", text_without)
 
 
 def _no_answers(run: Run) -> tuple[float, str]:
-    """The longest time without answers that a run's cells state, in ms and in words."""
-    if (outage := longest_outage_of_run(run.impact)) is None:
+    """A run's time without answers, in ms and in words."""
+    metrics = run.summary.metrics
+    if not (length_ms := metrics.get(NO_ANSWERS)):
         return 0, "0 s"
-    return outage.length_ms, bounded(time_text(outage.length_ms, ROUGH), is_bound=outage.lasts_to_end)
+    return length_ms, bounded(time_text(length_ms, ROUGH), is_bound=is_lower_bound(NO_ANSWERS, metrics))
 
 
 def _metrics(run: Run, without: Run) -> Iterator[Difference]:

@@ -6,14 +6,13 @@ from statistics import median
 
 from splitbrain.experiments.compare.metrics.shown_metrics import COMPARED
 from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.results.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.ui.layout import address, changed_address, menu
 from splitbrain.experiments.tools.ui.rows import Row, rows_named, variant_key
 from splitbrain.experiments.tools.ui.run_settings import differing
 from splitbrain.experiments.tools.ui.served import served_entries
-from splitbrain.experiments.tools.ui.table.cells import best_first, in_column, regions_of, value_text
+from splitbrain.experiments.tools.ui.table.cells import best_first, in_column, value_text
 from splitbrain.experiments.tools.ui.table.listing import Listing, experiments_of
 from splitbrain.experiments.tools.ui.table.ranking import ANSWERED, TOO_FEW, Ranking, failure_of, ranking
 from splitbrain.experiments.views.report.markup import Child, h
@@ -34,11 +33,10 @@ def best_panel(listing: Listing) -> Child:
     ranks = ranking(listing.rows, metric, listing.doubts, descending=descending)
     label = "Best" if metric_definition(metric).better else "Highest" if descending else "Lowest"
     value = in_column(metric, ranks.ranked[0].value(metric) if ranks.ranked else None)
-    where = h("span", regions_of(ranks.ranked[0], metric), cls="remark") if ranks.ranked else None
     reasons = _reasons(listing, ranks) if ranks.ranked else [h("b", f"No {listing.kind} can be called best.")]
     return h(
         "aside",
-        h("div", menu(label, "sort", options, best_first(metric)), h("strong", value), where),
+        h("div", menu(label, "sort", options, best_first(metric)), h("strong", value)),
         h(
             "div",
             [h("p", reason) for reason in reasons],
@@ -100,7 +98,7 @@ def _against(best: Row, rival: Row, metric: str) -> Child:
     changes = some(f"{name} = {rival.setting(path)}" for path, name in names.items())
     sides = [Row("variant", row.entries).name for row in (rival, best)]
     usual = [name for name in COMPARED if name in best.first.metrics]
-    compared = [] if metric in (*usual, WORST_OUTAGE) else [metric, *usual]
+    compared = [] if metric in usual else [metric, *usual]
     comparison = address("/compare", pick=sides, baseline=rows_named(sides)[0].name, y=metric, metric=compared)
     return (
         f"The next that counts with other settings{f' ({changes})' if changes else ''} is ",

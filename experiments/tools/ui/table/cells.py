@@ -8,7 +8,6 @@ from splitbrain.experiments.compare.designs.setting_notes import usual_note
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.results.overview.readings import WORST_OUTAGE, regions_text
 from splitbrain.experiments.results.store.listed_plans import with_peers
 from splitbrain.experiments.text.amounts import PRECISE, number_text
 from splitbrain.experiments.text.plurals import counted
@@ -156,20 +155,13 @@ def _metric(row: Row, metric: str, best: float | None, title: str) -> Markup:
         text, spread = values.median_text(number), ""
     is_best = values.median == best and not row.is_bound(metric)
     star = h("span", "★ ", role="img", aria_label="best") if is_best else None
-    remarks = _remark(spread), _remark(regions_of(row, metric))
-    return h("td", star, text, remarks, cls="figure best" if star else "figure", data_name=title)
-
-
-def regions_of(row: Row, metric: str) -> str:
-    """Where a row's worst outage was; empty for any other metric."""
-    return regions_text(entry.worst_outage for entry in row.current) if metric == WORST_OUTAGE else ""
+    return h("td", star, text, _remark(spread), cls="figure best" if star else "figure", data_name=title)
 
 
 def value_text(row: Row, metric: str) -> str:
     """A row's median with its range, to stand in a sentence."""
     values = row.over_seeds(metric)
-    text = values.text(partial(in_column, metric)) if values else in_column(metric, None)
-    return f"{text} {regions_of(row, metric)}".rstrip()
+    return values.text(partial(in_column, metric)) if values else in_column(metric, None)
 
 
 def in_column(metric: str, value: float | None) -> str:

@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.readings import OUTAGE, WORST_OUTAGE, key_metrics
+from splitbrain.experiments.results.overview.readings import OUTAGE, key_metrics
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.sort_keys import sorted_indexes
 from splitbrain.experiments.tools.ui.results import RESULTS, result_of
@@ -135,8 +135,6 @@ def _usual_metrics(entries: Sequence[Entry], names: Sequence[str]) -> list[str]:
     main = {experiment for experiment, count in counts.items() if 2 * count >= counts.total()}
     own = own_among(names if len(counts) == 1 else metrics_among([one for one in entries if one.experiment in main]))
     usual = [*USUAL_METRICS, *CONSISTENCY_METRICS, "leaderless_ms", *shortage_metrics(one.metrics for one in entries)]
-    if WORST_OUTAGE in names:
-        usual[usual.index(OUTAGE)] = WORST_OUTAGE
     return [*own[:OWN_METRICS], *(name for name in usual if name in names)]
 
 
@@ -144,8 +142,6 @@ def metrics_among(entries: Sequence[Entry]) -> list[str]:
     """The metrics that some run has: the user's own, the key ones, then the others."""
     names = sorted(set[str]().union(*(entry.metrics for entry in entries)))
     key = [name for name in key_metrics(()) if name in names]
-    if any(entry.worst_outage and entry.worst_outage[0] for entry in entries):
-        names = sorted((*names, WORST_OUTAGE))
     return list(dict.fromkeys((*own_among(names), *key, *names)))
 
 
