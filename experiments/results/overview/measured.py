@@ -16,7 +16,7 @@ from splitbrain.experiments.measure.over_seeds import bounded
 from splitbrain.experiments.results.overview.check_results import verdict_words
 from splitbrain.experiments.results.overview.expectations import checker_of, claim_of, references
 from splitbrain.experiments.results.overview.formatting import precise_value
-from splitbrain.experiments.results.overview.readings import key_metrics, value_in
+from splitbrain.experiments.results.overview.readings import key_metrics
 from splitbrain.experiments.results.store import Expected
 from splitbrain.experiments.results.store.summary import GroupExpected
 from splitbrain.experiments.text.amounts import PRECISE, number_text, time_text
@@ -86,4 +86,4 @@ def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]
     measured = [metrics for _, metrics in all_runs]
     user_defined = own_among(name for metrics in measured for name in metrics)
     names = dict.fromkeys((*referenced, *user_defined, *key_metrics(measured), *shortage_metrics(measured)))
-    return [name for name in names if any(value_in(name, metrics) is not None for metrics in measured)]
+    return [name for name in names if any(name in metrics for metrics in measured)]

@@ -17,11 +17,10 @@ from splitbrain.experiments.measure.expect.limits import with_failures
 from splitbrain.experiments.measure.metric_name import MetricName, is_shown
 from splitbrain.experiments.measure.metrics.reading import LOSSES, may_be_bound
 from splitbrain.experiments.results.store.condition_terms import tokens_of
-from splitbrain.experiments.results.store.description import SUMMARY, decoded, read_description
 from splitbrain.experiments.results.store.errors import StoreError
+from splitbrain.experiments.results.store.folder import read_summary
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.lag import as_group_run
-from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean, there_are
 
@@ -140,11 +139,8 @@ class ExpectationJudge:
         return self._runs[entry.folder]
 
     def _read(self, entry: Entry) -> expect.GroupRun:
-        folder = self.store / entry.folder
-        stored = None if entry.problem else read_description(folder).summary
-        if stored is None:
-            return NO_RESULTS
-        return as_group_run(decoded(folder, SUMMARY, stored, Summary), entry.variant)
+        summary = None if entry.problem else read_summary(self.store / entry.folder)
+        return NO_RESULTS if summary is None else as_group_run(summary, entry.variant)
 
 
 def _scenario_of(entry: Entry) -> str:

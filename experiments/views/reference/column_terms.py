@@ -6,7 +6,6 @@ COLUMNS = {
         "The time in which some users got no answer at all. Their outages are added up, and the value is that of the "
         "users who had the most. `>` means that the run ended first."
     ),
-    "worst-region": "The longest single outage that the clients of any one region saw.",
     "usual-latency": "The median latency of each group of users without a fault.",
     "usual-throughput": "The answers a second of each workload without a fault.",
     "others": "The groups of users that the columns beside it don't name.",
@@ -78,7 +77,6 @@ COLUMNS = {
 """By the title, written with dashes. A title may be a term, a key or a metric too; `explain` then shows all."""
 
 SYNONYMS = {
-    "no_answers_ms": "no answers",
     "served_share": "share served",
     "refused_share": "refused",
     "runs_filtered_out": "runs kept",
@@ -88,12 +86,11 @@ SYNONYMS = {
 }
 """The names that columns have in JSON and data frames, and longer titles, each with the title that is explained."""
 
-OUTAGE_NAMES = ("no-answers", "longest_outage_ms", "worst-region", "downtime_ms", "downtime")
-OUTAGES = """Four values measure outages, and they differ for the same run.
+OUTAGE_NAMES = ("no-answers", "no_answers_ms", "longest_outage_ms", "downtime_ms", "downtime")
+OUTAGES = """Three values measure outages, and they differ for the same run.
 
 | value | whose | what counts | several outages |
 |---|---|---|---|
-| no answers | the users who had the most | time in which they got no answer at all | are added up |
-| longest_outage_ms | all clients together | time in which nobody got an answer | the longest counts |
-| worst region | the clients of the worst region | time in which none of them got an answer | the longest counts |
+| no_answers_ms | the users who had the most | time in which they got no answer at all | are added up |
+| longest_outage_ms | the users who had the longest | time in which they got no answer at all | the longest counts |
 | downtime_ms | the worst-hit users | time, weighted by its share of failed or late requests | are added up |"""

@@ -47,7 +47,6 @@ from splitbrain.experiments.results.overview.readings import (
     DOWNTIME,
     OUTAGE,
     STALE_AGE,
-    as_in_cells,
     key_metrics,
     metric_text,
     summary_text,
@@ -79,7 +78,7 @@ RESULT_STYLES = {PASSED: GREEN, EXPECTED_FAILURE: YELLOW, UNKNOWN: YELLOW}  # th
 OPERATION_COLUMNS = {
     "ops": "operations",
     "ok": "ok",
-    "definite failures": "failed",
+    "failed": "failed",
     "unknown": "unknown_outcomes",
     "unsent": "unsent",  # shown only if there are any; they count against availability too
     "p50 ms": "latency_p50_ms",
@@ -151,7 +150,7 @@ def print_untested(out: Console, untested: Sequence[str]) -> None:
 def _costs_line(summary: Summary) -> str:
     """Stale reads, lost writes and the time without a leader, if the run has them."""
     metrics = summary.metrics
-    costs = as_in_cells((*CONSISTENCY_METRICS, "writes_missing", "leaderless_ms"), [summary])
+    costs = (*CONSISTENCY_METRICS, "writes_missing", "leaderless_ms")
     names = [name for name in key_metrics([metrics]) if name in costs and name in metrics]
     if STALE_AGE in names and metrics[STALE_AGE] == 0:
         names.remove(STALE_AGE)
