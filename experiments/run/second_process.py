@@ -93,7 +93,7 @@ class SecondProcess:
         recording = finalise_growing(folder, plan, checkers.follow, may_grow=self._may_grow)
         judged = judge_run(plan, recording, known=checkers.verdicts())
         effects, anomalies = effects_of(plan, recording), anomalies_of(judged.verdicts, recording)
-        impact = impact_of_new_run(folder, plan, recording, judged.metrics, judged.verdicts.values())
+        impact = impact_of_new_run(folder, plan, recording, judged.metrics)
         return Outcome(judged, effects, first_leader(recording), anomalies, impact)
 
     def _may_grow(self) -> bool:

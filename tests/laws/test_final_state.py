@@ -58,7 +58,7 @@ def rows_of(query, tmp_path):
 @pytest.mark.parametrize("server", ["n1", "n2", "n3"])
 def test_a_server_that_lacks_siblings_is_named(server, tmp_path):
     screen = screen_of(SIBLINGS % server, tmp_path)
-    lacked = splitbrain("show", "--json", store=tmp_path / "runs").document["metrics"]["writes_lost"]
+    lacked = splitbrain("show", "--json", store=tmp_path / "runs").document["metrics"]["writes_lagging"]
     assert f"{server} lacks {lacked:.0f} writes" in screen
 
 

@@ -12,7 +12,7 @@ from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.spared import unearned_words
 from splitbrain.experiments.compare.answer.user_findings import findings_on_users
 from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, JudgedRow, MetricRow
-from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric, is_proven
+from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.metrics.unconfirmed import EACH_FACTOR
 from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.users.measures import SERVED, quoted_measure
@@ -88,14 +88,9 @@ def _findings_on_anomalies(part: Comparison, letter: str) -> Iterator[Finding]:
     for anomaly, row in part.anomalies:
         if row.of != letter or not _is_voting_change(row):
             continue
-        pair = part.matched[letter]
-        runs_of_worse_side = pair.b if row.likely_word == "worse" else pair.a
-        # Without a proof the count is that of a metric, whose title is more cautious: `lost or lagging writes`.
-        has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs_of_worse_side)
-        title = anomaly.title if has_proof else title_of(row.name)
         rows_of_all_sides = [other.row for other in part.anomalies if other.anomaly == anomaly]
         texts = _value_texts(rows_of_all_sides, partial(precise_text, unit="count"))
-        yield _finding_on_row(part, row, texts)._replace(title=title, anomaly=anomaly)
+        yield _finding_on_row(part, row, texts)._replace(title=anomaly.title, anomaly=anomaly)
 
 
 def _findings_on_metrics(part: Comparison, letter: str) -> Iterator[Finding]:

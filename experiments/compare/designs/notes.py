@@ -4,7 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.columns import losses_of, passed_checks
+from splitbrain.experiments.compare.designs.columns import passed_checks
+from splitbrain.experiments.compare.designs.loss_columns import losses_of
 from splitbrain.experiments.compare.designs.rows import DesignRow, has_scenarios
 from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses, has_all_writes, hides_losses
 from splitbrain.experiments.results.overview.readings import LOST

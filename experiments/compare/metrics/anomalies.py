@@ -1,7 +1,7 @@
 """What should never happen, such as a lost write or a doubled message, and how often it did in each run.
 
-A metric of losses may also count a copy that only lags. So wherever a run looked for losses, they are taken from its
-harms, which need a proof.
+Wherever a run looked for losses, they are taken from its harms. Those have the counts of the metrics, and also say
+which losses are unproven.
 """
 
 from collections.abc import Iterable, Iterator
@@ -52,7 +52,7 @@ def anomaly_of_metric(name: str) -> AnomalyKind | None:
     metric = METRICS.get(name)
     if metric is None or not metric.is_anomaly:
         return None
-    return _anomaly_of_item_harm(ItemHarm(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
+    return anomaly_of_item_harm(ItemHarm(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
 
 
 def anomalies_in(runs: Iterable[StoredRun]) -> list[AnomalyKind]:
@@ -78,7 +78,7 @@ def counts_of(anomaly: AnomalyKind, matched: Matched) -> tuple[list[float | None
 
 def is_counted(item_harm: ItemHarm, run: Run) -> bool:
     """False if a run has no count of this loss, although its harms were measured."""
-    return item_harm != ItemHarm("lost", "record") or counts_lost_records(run)
+    return item_harm != ItemHarm("lost", "record") or "records_lost" in run.summary.metrics or counts_lost_records(run)
 
 
 def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
@@ -94,7 +94,7 @@ def is_proven(anomaly: AnomalyKind, summary: Summary) -> bool:
     return summary.impact.checks_losses or anomaly.item_harm.kind != "lost"
 
 
-def _anomaly_of_item_harm(item_harm: ItemHarm) -> AnomalyKind:
+def anomaly_of_item_harm(item_harm: ItemHarm) -> AnomalyKind:
     names = [metric.name for metric in _ANOMALY_METRICS if metric.harm == (item_harm.kind, item_harm.item)]
     name = names[0] if len(names) == 1 else f"{item_harm.item}s_{item_harm.kind}"
     return AnomalyKind(name, f"{item_harm.fate} {item_harm.item}s", item_harm)
@@ -108,7 +108,7 @@ def _anomalies_of(summary: Summary) -> Iterator[AnomalyKind]:
                 yield anomaly
     for harm in _all_harms(summary):
         if item_harm := item_harm_of(harm):
-            yield _anomaly_of_item_harm(item_harm)
+            yield anomaly_of_item_harm(item_harm)
 
 
 def _all_harms(summary: Summary) -> tuple[Harm, ...]:
@@ -117,7 +117,9 @@ def _all_harms(summary: Summary) -> tuple[Harm, ...]:
 
 def _search_for_losses(run: StoredRun) -> tuple[object, ...]:
     """How a run looked for losses. Runs that agree in this would show a loss equally well."""
-    is_bound = run.summary is not None and bool(run.summary.metrics.get("writes_lost_is_bound"))
+    metrics = run.summary.metrics if run.summary else {}
+    # The servers' own record makes a count exact, although the reads were no better than those of the other runs.
+    is_bound = bool(metrics.get("writes_lost_is_bound") or metrics.get("confirmed_lost"))
     return run.plan.final is None, frozenset(run.plan.check), is_bound
 
 

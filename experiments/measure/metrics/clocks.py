@@ -23,47 +23,49 @@ if TYPE_CHECKING:
 _LEAP_NS = 999_900_000  # a second, less the rounding of a smear's rate
 
 
-def lost_to_older(history: Sequence[Operation], *, since_ns: int = 0) -> int:
-    """Count the acknowledged writes that a later read missed because it returned the value of an older write.
+def lost_to_older(history: Sequence[Operation], *, since_ns: int = 0) -> list[Operation]:
+    """The acknowledged writes that a later read missed because it returned the value of an older write.
 
     Args:
-        since_ns: writes that began earlier are not counted.
+        since_ns: writes that began earlier are left out.
 
     Raises: NoValue if the same value was written to a key twice.
     """
     from splitbrain.experiments.measure.checkers.history.versions import accesses  # lazy: few runs have this metric
 
     of_key: dict[str, list[Step]] = defaultdict(list)
-    accessed = accesses(of_functions(history, "read", "write"))
+    operations = of_functions(history, "read", "write")
+    accessed = accesses(operations)
     if accessed.unclear:
         key = min(accessed.unclear)
         raise NoValue(f"it needs unique values, but in {key} {accessed.unclear[key]}")
     for step in accessed.steps:
         of_key[step.version[0]].append(step)
-    return sum(_lost_of_key(steps, accessed.writers, since_ns) for steps in of_key.values())
+    places = {write.place for steps in of_key.values() for write in _lost_of_key(steps, accessed.writers, since_ns)}
+    return [operation for place, operation in enumerate(operations) if place in places] if places else []
 
 
-def _lost_at_stores(sample: Sample) -> int:
-    run = sample.recording
-    stores = by_store(run, Stamped, of_functions(run.history, "read", "write"))
-    return sum(lost_to_older(history, since_ns=run.warm_up_ns) for history in stores.values())
+def lost_by_stamps(run: Recording) -> Iterator[Operation]:
+    """The writes of `lost_to_older` after the warm-up, in all stores that stamp their writes."""
+    for history in by_store(run, Stamped, of_functions(run.history, "read", "write")).values():
+        yield from lost_to_older(history, since_ns=run.warm_up_ns)
 
 
-def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step], since_ns: int) -> int:
-    """The number of writes that began after an older write ended, and ended before a read that still returns it."""
+def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step], since_ns: int) -> Iterator[Step]:
+    """The writes that began after an older write ended, and ended before a read that still returns it."""
     ends = [
         (read.invoke_ns, shown.return_ns)
         for read in steps
         if not read.writes and (shown := writers.get(read.version)) is not None and shown.return_ns is not None
     ]
     ends.sort()
-    lost, oldest_ns = 0, 1 << 62  # earliest end of a write whose value a later read returned
+    oldest_ns = 1 << 62  # earliest end of a write whose value a later read returned
     writes = (step for step in steps if step.writes and step.return_ns is not None and step.invoke_ns >= since_ns)
     for write in sorted(writes, key=lambda step: -(step.return_ns or 0)):
         while ends and ends[-1][0] > (write.return_ns or 0):
             oldest_ns = min(oldest_ns, ends.pop()[1])
-        lost += oldest_ns < write.invoke_ns
-    return lost
+        if oldest_ns < write.invoke_ns:
+            yield write
 
 
 def _stamp_error_max_ms(sample: Sample) -> float | None:
@@ -130,7 +132,7 @@ CLOCKS = (
         "writes_lost_to_older",
         "count",
         "acknowledged writes that a later read missed: it showed a value whose write had ended before theirs began",
-        _lost_at_stores,
+        lambda sample: len(list(lost_by_stamps(sample.recording))),
         "lower",
         events=(Stamped,),
         is_anomaly=True,

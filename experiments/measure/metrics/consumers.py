@@ -32,21 +32,12 @@ class Partition:
 
     epoch: int = 0
     high: int = 0
-    lost: int = 0  # committed records that a new leader lacked
     readers: dict[str, Reader] = field(default_factory=dict)
-    # By earlier epoch: the offset before which its records are with the next leader, or already counted as lost.
-    settled: dict[int, int] = field(default_factory=dict)
 
     def take(self, event: HighWatermark) -> None:
         """Update the high watermark. It decreases only if a new leader lacks committed records."""
-        if event.epoch > self.epoch:
-            self.settled[self.epoch] = max(self.high, event.end)
         if event.epoch >= self.epoch:
-            self.lost += max(0, self.high - event.end)
             self.epoch, self.high = event.epoch, min(max(self.high, event.high), event.end)
-        elif event.high > self.settled.get(event.epoch, event.high):  # a replaced leader goes on committing
-            self.lost += event.high - self.settled[event.epoch]
-            self.settled[event.epoch] = event.high
 
     def update_lags(self, *, is_measured: bool) -> None:
         """Recompute each group's lag. The previous lag lasted until now, so it also counts towards the maximum."""

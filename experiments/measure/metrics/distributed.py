@@ -10,13 +10,11 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.actors.events.distributed import Decided, EventTaken, OrderKept, Promised, TakenBack
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import NodeId
-from splitbrain.experiments.measure.checkers.final_state.delays import held_up_in
 from splitbrain.experiments.measure.checkers.final_state.last_read import LastRead, last_read
-from splitbrain.experiments.measure.checkers.final_state.order_events import ADDS, events_told, may_still_come
+from splitbrain.experiments.measure.checkers.final_state.order_events import ADDS, events_told
 from splitbrain.experiments.measure.metrics.sample import MS, Metric, NoValue, Sample, in_ms, summed
 from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.measure.recording.long_history import of_functions
-from splitbrain.experiments.measure.recording.pending_work import settle_times_in
 
 if TYPE_CHECKING:
     from splitbrain.experiments.measure.checkers.final_state.transfers import Read
@@ -124,7 +122,7 @@ def _lag(sample: Sample, statistic: Callable[[list[float]], float]) -> float | N
     return statistic(lags) / MS if lags else None
 
 
-def _last_read(sample: Sample) -> LastRead | None:
+def last_read_of_orders(sample: Sample) -> LastRead | None:
     """The last read of the orders. Raises NoValue if it does not show which events belong to them."""
     operations = sample.of_model("orders") or ()
     services = sorted(
@@ -144,16 +142,8 @@ def _orders_with(anomaly: str, sample: Sample) -> int | None:
     return verdict.evidence["counts"].get(anomaly, 0) if verdict.checked else None
 
 
-def _events_lost(sample: Sample) -> int | None:
-    run, read = sample.recording, _last_read(sample)
-    lost = read and _orders_with("event-lost", sample)
-    if read and lost and may_still_come(read, held_up_in(run), settle_times_in(run)):
-        raise NoValue("the events that the last read lacks may still arrive; give the workload a longer settle")
-    return lost
-
-
 def _events_phantom(sample: Sample) -> int | None:
-    read = _last_read(sample)
+    read = last_read_of_orders(sample)
     phantoms = read and _orders_with("event-phantom", sample)
     if read and phantoms:
         orders, events = map(set, read.result)
@@ -168,7 +158,7 @@ def _events_phantom(sample: Sample) -> int | None:
 
 
 def _events_doubled(sample: Sample) -> int | None:
-    return _last_read(sample) and _orders_with("event-doubled", sample)
+    return last_read_of_orders(sample) and _orders_with("event-doubled", sample)
 
 
 _of_transfers = partial(Metric, better="lower", events=(Promised,), of_run=True)
@@ -202,16 +192,6 @@ DISTRIBUTED = (
         "ms",
         "longest time from an order to the effect of its event at another service; needs all events to arrive",
         lambda sample: _lag(sample, lambda lags: lags[-1]),
-    ),
-    _of_orders(
-        "events_lost",
-        "count",
-        "orders that have no event in the end",
-        summed("orders", _events_lost),
-        of_final_state=True,
-        models=("orders",),
-        is_anomaly=True,
-        harm=("lost", "event"),
     ),
     _of_orders(
         "events_phantom",

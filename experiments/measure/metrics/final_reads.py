@@ -1,120 +1,235 @@
-"""Lost writes as clients see them. It needs no event of the servers, so real and emulated systems can be compared."""
+"""The metrics of what a run lost, and of the copies that only lag. `losses/` counts both, for screens too."""
 
-from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from itertools import product
 
-from msgspec.structs import replace
-
+from splitbrain.actors.events.streams import HighWatermark
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.measure.checkers.final_reads import why_too_early, why_unfinished, why_unread
+from splitbrain.experiments.measure.checkers.checker import SIBLINGS
+from splitbrain.experiments.measure.checkers.final_reads import why_too_early
 from splitbrain.experiments.measure.checkers.functions import READS
-from splitbrain.experiments.measure.metrics import stale_reads
+from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.losses.account import Losses, losses_in, why_final_reads_may_hide
+from splitbrain.experiments.measure.metrics.losses.items import ITEMS, Item
+from splitbrain.experiments.measure.metrics.messages import WHOLE_RUN, of_effects
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
-from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
-from splitbrain.experiments.measure.metrics.reading import LOSSES
-from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Outcome, Sample, total
-from splitbrain.experiments.measure.metrics.stale_reads import has_registers_or_sets, histories_by_store
+from splitbrain.experiments.measure.metrics.operations import BY
+from splitbrain.experiments.measure.metrics.replicas import without_data
+from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Outcome, Sample
+from splitbrain.experiments.measure.metrics.stale_reads import has_registers_or_sets, stale_reads
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.measure.recording.final_phase import final_reads
+from splitbrain.experiments.measure.recording.long_history import LongHistory
 
-WRITES, ADDS = ("write", "cas"), ("add", "append", "broadcast")
-
-
-def lost_writes(run: Recording) -> float:
-    """The acknowledged writes that the last reads of registers and sets lack. Raises NoValue if those can't show it."""
-    if shows_all_losses(run):
-        return sum(filter(None, _missing_by_key(run)))
-    found = stale_reads.stale_reads(run)
-    assert found is not None, "the run has registers or sets"
-    return stale_reads.lost_writes(run, found)
+WRITE, ITEM, MESSAGE, ORDER, EVENT = ITEMS
 
 
-def unless_unproven(metric: Metric, outcome: Outcome, run: Recording) -> Outcome:
-    """The outcome of a metric in a run with a final phase. A count of losses needs final reads that prove it."""
-    if metric.name not in LOSSES or outcome is None or isinstance(outcome, NoValue):
-        return outcome
-    if outcome:
-        reason = why_too_early(run) if metric.is_anomaly else ""  # a backlog counts whether or not it is late
-    else:
-        reason = why_unread(run)
-        if not reason and why_unfinished(run, final_reads(run)):
-            reason = "some final reads did not succeed; raise `final.timeout`"
-    return NoValue(reason) if reason else outcome
+def losses_by_users(run: Recording) -> dict[str, Outcome]:
+    """The metrics of losses for each combination of labels that has writers. `run` may be a service's view.
+
+    A run without final reads gets them only if it lost something, since its zeros prove nothing.
+    """
+    service = run.topology.focus if run.whole else None
+    outcomes: dict[str, Outcome] = {}
+    for item in ITEMS:
+        losses = losses_in(run).get(item.name)
+        if losses is None or not (run.final or losses.lost):
+            continue
+        metrics = [metric for metric in OF_WRITERS if set(metric.models) <= set(item.models)]
+        for region, workload, function in _selections(run, item):
+            sample = Sample(run, (), region=region, function=function, workload=workload)
+            _, labels = MetricName("").with_labels(region=region, op=function, workload=workload, service=service)
+            for metric in metrics:
+                outcomes[str(MetricName(metric.name, labels))] = metric.outcome(sample)
+    return outcomes
 
 
-@once_per_history
-def shows_all_losses(run: Recording) -> bool:
-    """Whether each key that was written has a final read, and no write can hide the loss of another."""
-    counts = _missing_by_key(run) if run.final else []
-    return bool(counts) and None not in counts and not any(map(_overwrites, histories_by_store(run)))
+def _selections(run: Recording, item: Item) -> Iterator[tuple[str | None, ...]]:
+    """The label `workload` is for a run with several workloads, and for the callers of a service."""
+    by_workload = run.whole is not None or len(run.models) > 1
+    selections: list[tuple[str | None, ...]] = []
+    for region, workload, function in sorted(_groups(run)):
+        if run.models.get(workload) in item.models and function not in READS:
+            selections += product((None, region), (None, workload if by_workload else None), (None, function))
+    return filter(any, dict.fromkeys(selections))
 
 
-def _overwrites(history: Sequence[Operation]) -> bool:
-    """Whether some key got two writes that replace its value, unlike adds and appends."""
-    written = set[str]()
-    for operation in history:
-        if operation.function not in READS + ADDS and operation.outcome != "fail":
-            if operation.key in written:
-                return True
-            written.add(operation.key)
-    return False
+def _groups(run: Recording) -> set[tuple[str, ...]]:
+    """Each region, workload and function that a run has operations of."""
+    if isinstance(run.history, LongHistory):
+        return set(run.history.ask("SELECT DISTINCT region, workload, function FROM history"))
+    return {_group_of(run, operation) for operation in run.history}
 
 
-def _missing(sample: Sample) -> float | None:
+def _group_of(run: Recording, operation: Operation) -> tuple[str, str, str]:
+    return run.topology.regions[operation.node], operation.workload, operation.function
+
+
+def _count(sample: Sample, writes: Iterable[Operation], doubt: str) -> int:
+    """How many of some writes are those of a sample's users. Raises NoValue if there are none, but a doubt."""
+    labels = sample.region, sample.workload, sample.function
+    groups = (_group_of(sample.recording, write) for write in writes)
+    count = sum(all(label in (None, name) for label, name in zip(labels, group, strict=True)) for group in groups)
+    if doubt and not count:
+        raise NoValue(doubt)
+    return count
+
+
+def _losses(sample: Sample, item: Item) -> Losses | None:
+    return losses_in(sample.recording).get(item.name)
+
+
+def _lost(item: Item, sample: Sample) -> int | None:
+    losses = _losses(sample, item)
+    return None if losses is None else _count(sample, losses.lost, losses.doubt)
+
+
+def _writes_lost(sample: Sample) -> int:
+    count = _lost(WRITE, sample) if sample.recording.history else None
+    if count is None:
+        raise without_data(sample)
+    return count
+
+
+def _writes_lost_is_bound(sample: Sample) -> int | None:
+    run, losses = sample.recording, _losses(sample, WRITE)
+    if losses is None or not run.history:
+        return None
+    if has_registers_or_sets(run):
+        return int(losses.is_lower_bound(sample.workload))
+    return 1 if losses.lost and losses.doubt else None
+
+
+def _writes_overwritten(sample: Sample) -> int | None:
+    losses = _losses(sample, WRITE)
+    if losses is None or set(sample.recording.models.values()).isdisjoint(SIBLINGS):
+        return None
+    return _count(sample, losses.overwritten, losses.why_unseen)
+
+
+def _lagging(item: Item, sample: Sample) -> int | None:
+    losses = _losses(sample, item)
+    if losses is None or sample.recording.final is None:
+        return None
+    return _count(sample, (write for write, _ in losses.lagging), losses.why_unseen)
+
+
+def _writes_missing(sample: Sample) -> int | None:
     run = sample.recording
-    return total(_missing_by_key(run)) if run.final and has_registers_or_sets(run) else None
-
-
-@once_per_history
-def _missing_by_key(run: Recording) -> list[int | None]:
-    """The count of each key with an acknowledged write; None without a final read or unique values."""
-    counts = []
-    for history in histories_by_store(run):
-        reads, changes = defaultdict(list), defaultdict(list)
-        for _, read in final_reads(replace(run, history=history)):
-            if read.outcome == "ok" and read.function in READS:
-                reads[read.key].append(read)
-        for operation in history:
-            if operation.function not in READS and operation.outcome != "fail":
-                changes[operation.key].append(operation)
-        acknowledged = (key for key in changes if any(change.outcome == "ok" for change in changes[key]))
-        counts += [_missing_of_key(changes[key], reads[key]) for key in acknowledged]
-    return counts
-
-
-def _missing_of_key(changes: Sequence[Operation], reads: Sequence[Operation]) -> int | None:
-    functions = {change.function for change in changes}
-    by_value = {_written(change): change for change in changes}
-    if not reads or len(by_value) < len(changes) or not (functions <= {*WRITES} or functions <= {*ADDS}):
+    found = stale_reads(run) if run.final else None
+    if found is None or not found.is_tested:
         return None
-    acknowledged = {value: change for value, change in by_value.items() if change.outcome == "ok"}
-    try:
-        results = {read.result for read in reads}
-    except TypeError:  # a user's class has answered with a mutable value, which no client has written
-        return None
-    missing = set[object]()
-    for shown in results:
-        if shown is None and None not in by_value:
-            missing |= acknowledged.keys()
-        elif functions <= {*ADDS} and isinstance(shown, tuple):
-            missing |= acknowledged.keys() - set(shown)
-        elif functions <= {*ADDS} or shown not in by_value:
-            return None
-        elif (ended_ns := by_value[shown].return_ns) is not None:
-            missing |= {value for value, change in acknowledged.items() if change.invoke_ns > ended_ns}
-    return len(missing)
+    if found.missed_finally and (reason := why_too_early(run)):
+        raise NoValue(reason)
+    return _unless_hidden(found.missed_finally, run)
 
 
-def _written(change: Operation) -> object:
-    return change.value[1] if change.function == "cas" and isinstance(change.value, tuple) else change.value
+def _undelivered_messages(sample: Sample) -> float | None:
+    count = of_effects(lambda effects: len(effects.lost))(sample)
+    return count if count is None else _unless_hidden(int(count), sample.recording)
 
+
+def _unless_hidden(count: int, run: Recording) -> int:
+    if not count and (reason := why_final_reads_may_hide(run)):
+        raise NoValue(reason)
+    return count
+
+
+def _records_lost(sample: Sample) -> int | None:
+    from splitbrain.experiments.measure.metrics.losses.records import lost_records  # lazy: few runs have a log
+
+    return lost_records(sample.recording)
+
+
+_of_writers = partial(Metric, better="lower", labels=BY, of_final_state=True)
+
+
+def _of_lost(
+    item: Item, formula: str, *, measure: Callable[[Sample], int | None] | None = None, more: str = ""
+) -> Metric:
+    return _of_writers(
+        item.lost_metric,
+        "count",
+        formula,
+        measure or partial(_lost, item),
+        more=more,
+        models=item.models,
+        is_anomaly=True,
+        harm=("lost", item.name),
+    )
+
+
+def _of_lagging(item: Item) -> Metric:
+    formula = f"{item.name}s that the final reads of some servers lack, but that are not lost"
+    return _of_writers(item.lagging_metric, "count", formula, partial(_lagging, item), models=item.models)
+
+
+OF_WRITERS = (
+    _of_lost(
+        WRITE,
+        "acknowledged writes that the system no longer returns in the end: by the final reads, no server has them, or "
+        "the last leader lacks them",
+        measure=_writes_lost,
+        more="An expectation on it adds final reads to the run. A copy on a deposed primary does not save a write, and "
+        "a copy that only lags counts in `writes_lagging`. A register hides a lost write once it is overwritten; a set "
+        "shows all of them. Labels are those of the client that wrote. It takes no phase, since a fault also loses "
+        "writes that were acknowledged before it.",
+    ),
+    _of_writers(
+        "writes_lost_is_bound",
+        "count",
+        "1 if `writes_lost` is only a lower bound, as when a register was overwritten or a key has no final read; "
+        "else 0",
+        _writes_lost_is_bound,
+        models=MODELS,
+    ),
+    _of_writers(
+        "writes_overwritten",
+        "count",
+        "those of `writes_lost` that a last-write-wins store dropped for a write that had not seen them",
+        _writes_overwritten,
+        models=SIBLINGS,
+    ),
+    _of_lost(ITEM, "items whose add to a cart was acknowledged, and that no server has in the end, warm-up included"),
+    _of_lost(
+        MESSAGE,
+        "acknowledged messages without an effect in the end; no value if consumers were still at work then",
+        more=WHOLE_RUN,
+    ),
+    _of_lost(ORDER, "acknowledged orders that do not exist in the end"),
+    _of_lost(EVENT, "orders that have no event in the end"),
+    *map(_of_lagging, ITEMS),
+)
+"""The metrics that take the labels of the writes' clients."""
+
+RECORDS_LOST = Metric(
+    "records_lost",
+    "count",
+    "committed records of a log that the last leader of their partition lacks, even if consumers got them before",
+    _records_lost,
+    "lower",
+    events=(HighWatermark,),
+    of_final_state=True,
+    is_anomaly=True,
+    harm=("lost", "record"),
+)
+
+UNRESERVED_LOSSES = {
+    "writes_overwritten",
+    ORDER.lost_metric,
+    RECORDS_LOST.name,
+    *(item.lagging_metric for item in ITEMS),
+}
+"""Users' own metrics may have these names."""
 
 FINAL_READS = (
+    *OF_WRITERS,
+    RECORDS_LOST,
     Metric(
         "writes_missing",
         "count",
-        "acknowledged writes to a register, set or list that a final read lacks",
-        _missing,
+        "acknowledged writes to a register, set or list that any final read lacks, whether they are lost or only lag",
+        _writes_missing,
         "lower",
         more="It needs final reads, and values that are written once. A register lacks the writes that began after the "
         "write of its final value had ended, so a lost write that was overwritten later does not count.",
@@ -122,5 +237,15 @@ FINAL_READS = (
         models=MODELS,
         is_anomaly=True,
         harm=("lost", "write"),
+    ),
+    Metric(
+        "undelivered_messages",
+        "count",
+        "acknowledged messages without an effect by the last read, whether they are lost or still wait for a consumer",
+        _undelivered_messages,
+        "lower",
+        more=WHOLE_RUN,
+        of_final_state=True,
+        models=("messages",),
     ),
 )

@@ -11,10 +11,11 @@ from collections.abc import Iterable, Iterator
 from itertools import accumulate
 
 from splitbrain.actors.history import Operation
+from splitbrain.actors.message import NodeId
 from splitbrain.experiments.measure.checkers.final_state.replacements import shown_by, value_of
 from splitbrain.experiments.measure.checkers.final_state.write_anomalies import Finding
 from splitbrain.experiments.measure.metrics.replication import with_siblings
-from splitbrain.experiments.measure.metrics.stores import reached_from
+from splitbrain.experiments.measure.metrics.stores import clients_of
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS, by_key
 from splitbrain.experiments.measure.recording.services import sent_by
@@ -56,13 +57,14 @@ class WriteOrder:
         return self._latest_begins_ns[puts_ended] > self.written_ns(read)
 
 
+def overwriting_clients(run: Recording) -> set[NodeId]:
+    """The client nodes that use a store which settles a conflict by keeping only the last write."""
+    return clients_of(run, {name for name, service in run.known_of.items() if service.keeps_last_write})
+
+
 def still_stale(run: Recording, findings: Iterable[Finding]) -> Iterator[Finding]:
     """The reads that lack a sibling, except those that return the last write of a store which keeps only that."""
-    stores = {name for name, service in run.known_of.items() if service.keeps_last_write}
-    callers = {service for service in run.topology.services if stores and stores & reached_from(run, service)}
-    clients = {
-        node for node in run.topology.clients if (run.topology.focus or run.topology.service_of(node)) in callers
-    }
+    clients = overwriting_clients(run)
     doubtful = defaultdict(list)
     for finding in findings:
         if finding.read.node in clients:

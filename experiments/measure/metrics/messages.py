@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.measure.checkers.final_state.delivered import Effects
 
 
-def _effects(sample: Sample) -> list[Effects | None]:
+def effects_by_system(sample: Sample) -> list[tuple[Sample, Effects | None]]:
     """The message effects of each connected set of services, over the whole run, like the checker `delivered`."""
     from splitbrain.experiments.measure.checkers.final_state.delivered import (
         effects_in,  # lazy: only for message queues
@@ -22,20 +22,12 @@ def _effects(sample: Sample) -> list[Effects | None]:
     sent = (
         (Sample(system.recording, system.recording.history).of_model("messages"), system) for system in sample.systems
     )
-    return [effects_in(history, run=system.recording) for history, system in sent if history]
+    return [(system, effects_in(history, run=system.recording)) for history, system in sent if history]
 
 
-def _of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | None]:
+def of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | None]:
     """Build a metric that sums `count` over the effects; it is None in runs without messages."""
-    return lambda sample: total([None if effects is None else count(effects) for effects in _effects(sample)])
-
-
-def _lost(sample: Sample) -> float | None:
-    effects = _effects(sample)
-    lost = total([None if of_system is None or of_system.is_too_soon else len(of_system.lost) for of_system in effects])
-    if lost is None and (waiting := sum(len(of_system.lost) for of_system in effects if of_system is not None)):
-        raise NoValue(f"consumers were still at work at the last read, so {waiting:,} missing messages may yet come")
-    return lost
+    return lambda sample: total([effects and count(effects) for _, effects in effects_by_system(sample)])
 
 
 def _membership(run: Recording) -> Membership:
@@ -105,7 +97,7 @@ def _missed(sample: Sample) -> float | None:
     return sum(entry.records for entry in skips) + sum(entry.missed for entry in _readers(run))
 
 
-_WHOLE_RUN = "It covers the whole run, warm-up included, as `delivered` does."
+WHOLE_RUN = "It covers the whole run, warm-up included, as `delivered` does."
 _OFFSETS = (
     "The lag is the partition's high watermark minus the group's first unprocessed offset, so transaction marks count, "
     "and so do records that a new member must read again. "
@@ -114,34 +106,12 @@ _OFFSETS = (
 
 MESSAGES = (
     Metric(
-        "lost_messages",
-        "count",
-        "acknowledged messages without an effect by the last read; no value if consumers were still at work then",
-        _lost,
-        "lower",
-        more=_WHOLE_RUN,
-        of_final_state=True,
-        models=("messages",),
-        is_anomaly=True,
-        harm=("lost", "message"),
-    ),
-    Metric(
-        "undelivered_messages",
-        "count",
-        "acknowledged messages without an effect by the last read, whether they are lost or still wait for a consumer",
-        _of_effects(lambda effects: len(effects.lost)),
-        "lower",
-        more=_WHOLE_RUN,
-        of_final_state=True,
-        models=("messages",),
-    ),
-    Metric(
         "doubled_messages",
         "count",
         "messages that had their effect more than once by the last read",
-        _of_effects(lambda effects: len(effects.doubled)),
+        of_effects(lambda effects: len(effects.doubled)),
         "lower",
-        more=_WHOLE_RUN,
+        more=WHOLE_RUN,
         of_final_state=True,
         models=("messages",),
         is_anomaly=True,

@@ -157,15 +157,6 @@ _of_failover = partial(Metric, better="lower", least=0.1, events=(RegionMarked,)
 
 REGIONS = (
     _of_items(
-        "items_lost",
-        "count",
-        "items whose add to a cart was acknowledged, and that are missing in the end, warm-up included",
-        _certain(lambda fates: fates.lost),
-        of_final_state=True,
-        is_anomaly=True,
-        harm=("lost", "item"),
-    ),
-    _of_items(
         "items_returned",
         "count",
         "items whose removal from a cart was acknowledged, and that are back in the end, warm-up included",

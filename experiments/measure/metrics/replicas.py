@@ -16,12 +16,11 @@ from splitbrain.experiments.measure.checkers.final_state.replacements import sho
 from splitbrain.experiments.measure.checkers.final_state.write_anomalies import Finding, Judged
 from splitbrain.experiments.measure.checkers.internal.membership import detections
 from splitbrain.experiments.measure.metrics import replication
-from splitbrain.experiments.measure.metrics.final_reads import lost_writes, shows_all_losses
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
 from splitbrain.experiments.measure.metrics.operations import P99_NEEDS
 from splitbrain.experiments.measure.metrics.sample import MS, Metric, NoValue, Sample, in_ms, total
-from splitbrain.experiments.measure.metrics.stale_reads import has_registers_or_sets, stale_reads
+from splitbrain.experiments.measure.metrics.stale_reads import stale_reads
 from splitbrain.experiments.measure.metrics.stores import reached_from
 from splitbrain.experiments.measure.percentiles import percentile, sorted_ns
 from splitbrain.experiments.measure.recording import Observed, Recording, of_kinds
@@ -123,30 +122,13 @@ def _siblings_max(sample: Sample) -> float | None:
     return max((len(shown_by(get)) for system, _ in judged for get in _gets(system)), default=None)
 
 
-def _without_data(sample: Sample) -> NoValue:
+def without_data(sample: Sample) -> NoValue:
+    """Why a run has no writes by which to judge its reads."""
     if not sample.recording.history:
         return NoValue("no operation was sent")
     if replication.with_siblings(sample.recording):
         return NoValue("no put was acknowledged")
     return NoValue(OTHER_WORKLOAD)
-
-
-def _writes_lost(sample: Sample) -> float:
-    run, of_siblings = sample.recording, _certain(lambda judged: judged.lost)(sample)
-    if run.history and has_registers_or_sets(run):
-        try:
-            return (of_siblings or 0) + lost_writes(run)
-        except NoValue:
-            if not of_siblings:
-                raise
-    if of_siblings is None:
-        raise _without_data(sample)
-    return of_siblings
-
-
-def _writes_lost_is_bound(sample: Sample) -> float | None:
-    run = sample.recording
-    return int(not shows_all_losses(run)) if run.history and has_registers_or_sets(run) else None
 
 
 @once_per_history
@@ -164,7 +146,7 @@ def require_judged_reads(sample: Sample) -> None:
     """Raise NoValue unless a run's reads can show whether they were stale."""
     stores, found = judged_stores(sample), stale_reads(sample.recording)
     if not found and not stores:
-        raise _without_data(sample)
+        raise without_data(sample)
     if not (found and found.reads) and not any(True for system, _ in stores for _ in _gets(system)):
         raise NoValue("no read succeeded after the warm-up" if sample.recording.warm_up_ns else "no read succeeded")
     if not (found and found.is_tested) and not any(judged.writes_read for _, judged in stores):
@@ -225,32 +207,6 @@ def _death_suspected_ms(sample: Sample) -> float | None:
 
 
 REPLICAS = (
-    Metric(
-        "writes_lost",
-        "count",
-        "acknowledged writes that the key's last read lacks, or with a final phase any server's final read; with "
-        "siblings, by the rule of the checker `writes-kept`",
-        _writes_lost,
-        "lower",
-        more="An expectation on it adds final reads to the run. Without those, a read proves a loss only if the write "
-        "had time to reach it. A register hides a lost write once it is overwritten; a set shows all of them. "
-        "A screen's `lost` means less: that no server has the write. Of the others "
-        "it says `n2 lacks 217 writes`.",
-        of_final_state=True,
-        models=(*MODELS, *SIBLINGS),
-        is_anomaly=True,
-        harm=("lost", "write"),
-    ),
-    Metric(
-        "writes_lost_is_bound",
-        "count",
-        "1 if `writes_lost` is only a lower bound, because a register was overwritten or a key has no final read; "
-        "else 0",
-        _writes_lost_is_bound,
-        "lower",
-        of_final_state=True,
-        models=MODELS,
-    ),
     Metric(
         "siblings_false",
         "count",

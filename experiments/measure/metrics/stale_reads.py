@@ -1,4 +1,4 @@
-"""Counts the stale reads and lost writes of a run's registers and sets, in one pass over its history."""
+"""Counts the stale reads of a run's registers and sets, in one pass over its history."""
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
@@ -15,7 +15,6 @@ from splitbrain.experiments.measure.metrics.sample import NoValue
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.connected import connected_parts
 from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS, LongHistory
-from splitbrain.experiments.measure.recording.pending_work import settle_times_in
 from splitbrain.experiments.measure.recording.services import of_workloads, sent_by
 
 EDGES_MS = (0, 10, 20, 40, 80, 160)  # the edges of the age bins; older reads are left out
@@ -42,7 +41,8 @@ class StaleReads:
     by_arrival: Counter[Arrival] = field(default_factory=Counter)  # the stale reads
     is_tested: bool = False  # whether any read began after a write to its key was acknowledged
     missed_finally: int = 0  # writes that a final read misses
-    missed_last: list[tuple[Operation, list[int]]] = field(default_factory=list)  # other last reads; the writes' ends
+    # The other last reads that miss a write, each with the time at which the first such write was acknowledged.
+    missed_last: list[tuple[Operation, int]] = field(default_factory=list)
     why_incomplete: str = ""  # the first reason why some read could not be judged
 
     @property
@@ -99,7 +99,7 @@ class StaleReads:
         self.is_tested |= due > 0
         self.missed_finally += len(missed_finally)
         if missed and read.invoke_ns < final_ns:
-            self.missed_last.append((read, [ends_ns[number] for number in writes.all_missed_by(read)]))
+            self.missed_last.append((read, ends_ns[missed[0]] - run.clock_bound_ns))
 
 
 def stale_reads(run: Recording) -> StaleReads | None:
@@ -146,25 +146,3 @@ def histories_by_store(run: Recording) -> Iterator[Sequence[Operation]]:
         parts = connected_parts(run) or [targets]
     for services in parts:
         yield sent_by(history, [node for node in topology.clients if topology.service_of(node) in services])
-
-
-def lost_writes(run: Recording, found: StaleReads) -> int:
-    """The writes that a last read misses although they had time to reach it. Raises NoValue if none had."""
-    if not found.is_tested:
-        raise NoValue("no read began after a write to its key was acknowledged")
-    if not found.missed_last:
-        return found.missed_finally
-    # Lazy: few runs get here.
-    from splitbrain.experiments.measure.checkers.final_state.delays import is_held_up
-    from splitbrain.experiments.measure.checkers.final_state.missed_replicas import replicas_apart_in
-
-    apart, settle = replicas_apart_in(run), settle_times_in(run)
-    lost = found.missed_finally + sum(
-        bisect_right(ends_ns, read.invoke_ns - settle.after_write_ns)
-        for read, ends_ns in found.missed_last
-        if not is_held_up(read, apart, settle.after_fault_ns)
-    )
-    if not lost:
-        remedy = "its key got no final read" if run.final else "add `final: {}` to the file"
-        raise NoValue(f"a last read misses a write, but too soon after it or a fault to prove a loss; {remedy}")
-    return lost

@@ -1,7 +1,7 @@
 """Splits operations by the store that holds their keys: equal keys of two stores are not the same key."""
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
 
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import Event, NodeId
@@ -40,10 +40,22 @@ def _store_behind(run: Recording, service: str, stores: set[str]) -> str | None:
 
 
 def reached_from(run: Recording, service: str) -> set[str]:
-    """A service and those that it called, directly or through others."""
-    began = ((observed.node, observed.event) for observed in of_kinds(run.events, CallBegan))
-    calls = {(node, call.service) for node, call in began if isinstance(call, CallBegan)}
+    """A service and those that it calls, directly or through others: by its class's declaration, or in the record."""
+    calls = {(caller, callee) for caller, known in run.known_of.items() for callee in known.calls}
+    if len(run.topology.services) > 1:
+        began = ((observed.node, observed.event) for observed in of_kinds(run.events, CallBegan))
+        by_node = {(node, call.service) for node, call in began if isinstance(call, CallBegan)}
+        calls |= {(run.topology.service_of(node), callee) for node, callee in by_node}
     reached = {service}
-    while more := {called for node, called in calls if run.topology.service_of(node) in reached} - reached:
+    while more := {callee for caller, callee in calls if caller in reached} - reached:
         reached |= more
     return reached
+
+
+def clients_of(run: Recording, stores: Set[str]) -> set[NodeId]:
+    """The client nodes whose requests reach one of these services, directly or through others."""
+    if not stores:
+        return set()
+    topology = run.topology
+    callers = {service for service in topology.services if stores & reached_from(run, service)}
+    return {node for node in topology.clients if (topology.focus or topology.service_of(node)) in callers}

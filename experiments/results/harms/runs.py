@@ -106,6 +106,6 @@ def _packed_recording(folder: Path) -> bytes | None:
 
     with suppress(StoreError):
         run = read_run(folder)
-        metrics, verdicts = (run.summary.metrics, run.summary.verdicts) if run.summary else ({}, {})
-        return packed(evidence_of(run.plan, recording_of(run), metrics, verdicts.values()))
+        metrics = run.summary.metrics if run.summary else {}
+        return packed(evidence_of(run.plan, recording_of(run), metrics))
     return None

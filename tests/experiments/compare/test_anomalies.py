@@ -11,7 +11,7 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.results.harms.losses.items import ITEMS
+from splitbrain.experiments.measure.metrics.losses.items import ITEMS
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store.harms import VERSION, Harm, Impact, LateTime
 from splitbrain.experiments.results.store.summary import LostClient
@@ -200,7 +200,7 @@ def test_a_run_that_did_not_look_for_losses_counts_by_its_metric():
     a, b = (
         [{"impact": unchecked, "metrics": {"writes_lost": count, "writes_lost_is_bound": 1}}] * 5 for count in (0, 2)
     )
-    assert str(gate(a, b)) == "gate failed: b has 2 lost or lagging writes, not 0"
+    assert str(gate(a, b)) == "gate failed: b has 2 lost writes, not 0"
 
 
 def test_a_register_that_shows_no_loss_is_not_better_than_a_set_that_does():
@@ -323,7 +323,7 @@ def gate_on(text, tmp_path, *options):
 def test_a_gate_that_is_limited_to_other_metrics_does_not_pass_beside_a_loss(metric, outcome, code, tmp_path):
     gate, exit_code = gate_on(IN_MEMORY, tmp_path, "--metric", metric)
     assert (gate["outcome"], exit_code) == (outcome, code)
-    assert ("lost or lagging writes" if metric == "writes_lost" else "lost writes") in gate["reason"]
+    assert "lost writes" in gate["reason"]
 
 
 def test_new_stale_reads_of_carts_fail_the_gate(tmp_path):

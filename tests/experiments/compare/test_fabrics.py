@@ -45,7 +45,7 @@ def test_numbers_agree_within_what_matters_or_a_tenth_of_their_harm(name, agreei
 def test_a_failed_check_differs_and_keeps_its_outcome():
     comparison = compared({"writes_lost": 3}, verdicts={"set": False})
     (record,) = outcome_records(comparison)
-    assert "differ in check set (passed and failed) and lost or lagging writes (0 and 3)" in record["text"]
+    assert "differ in check set (passed and failed) and lost writes (0 and 3)" in record["text"]
     assert (record["outcome"], gate_of(comparison, "worse").outcome) == ("undecided", "undecided")
 
 
@@ -74,7 +74,7 @@ def test_a_difference_in_a_few_seeds_is_no_agreement():
     (text,) = verdict_sentences(compare_sides([Runs("sim", sim), Runs("ray", ray)]))
     assert text.endswith(
         "they differ in check set (failed in 1 of 8 and failed in 8 of 8), availability (80% and 40%) in 3 of 8 runs "
-        "and lost or lagging writes (0 and 2) in 3 of 8 runs."
+        "and lost writes (0 and 2) in 3 of 8 runs."
     )
 
 

@@ -28,7 +28,7 @@ def test_the_users_who_lose_most_are_not_said_to_be_the_only_ones(kind):
 @pytest.mark.parametrize("is_bound", [0, 1])
 def test_a_loss_that_only_the_metric_shows_may_be_a_lag(is_bound):
     metrics = [{"writes_lost": count, "writes_lost_is_bound": is_bound} for count in (0, 5)]
-    assert "new is worse than old: it has 5 lost or lagging writes, not 0" in verdict([], [], metrics=metrics)
+    assert "new is worse than old: it has 5 lost writes, not 0" in verdict([], [], metrics=metrics)
 
 
 def downtime(word, certainty, shares=(1, 0.6)):

@@ -59,7 +59,7 @@ def test_an_anomaly_that_one_side_never_has_is_judged_by_default(metric: str, va
 def test_a_store_that_begins_to_lose_writes_fails_the_gate_once(counted: list[str]) -> None:
     a, b = ([stored(seed, {P50: 1} | dict.fromkeys(counted, lost)) for seed in range(5)] for lost in (0, 7))
     gate = gate_of(compare_sides([Runs("a", a), Runs("b", b)]), "worse")
-    assert str(gate) == "gate failed: b has 7 lost or lagging writes, not 0"  # the metric alone proves no loss
+    assert str(gate) == "gate failed: b has 7 lost writes, not 0"
 
 
 def test_anomalies_that_no_run_has_cost_no_power() -> None:

@@ -4,12 +4,11 @@ import pytest
 from msgspec.structs import replace
 from support.histories import final_reads
 from support.histories.timelines import EU, TOPOLOGY, fail, info, ok, recording
-from support.stores.made_harms import harm
 from support.stores.made_store import PLAIN
 
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.metrics.last_write_wins import WriteOrder
-from splitbrain.experiments.results.harms.losses.lost_writes import _may_hide_more, checks_losses, losses_of
+from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
 from splitbrain.experiments.results.harms.losses.remnants import proven_remnants
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -31,40 +30,40 @@ def of_messages(history):
 
 
 SENDS = [final_reads.operation(number, "send", 100 * number, 100 * number + 10, value=number) for number in (1, 2, 3)]
-ALL_DELIVERED = {"undelivered_messages": 0}
 
 
 @pytest.mark.parametrize(
     ("results", "expected"),
     [
         pytest.param([(1, 2, 3)] * 3, [], id="all have all"),
-        pytest.param([(1, 3), (1, 2), (1,)], [], id="some server has each"),
+        pytest.param([(1, 2, 3), (1, 2), (1,)], [], id="two servers lag"),
         pytest.param([(1,), (1, 2), (1,)], [(1, False)], id="none has the third"),
         pytest.param([(1,), None, (1,)], [(2, True)], id="a silent server may have two"),
         pytest.param([None] * 3, [(0, True)], id="no server answers"),
     ],
 )
 def test_a_message_is_lost_only_if_the_final_read_of_every_server_lacks_it(results, expected):
-    metrics = ALL_DELIVERED | {"lost_messages": 3}  # which the final reads overrule
-    losses = losses_of(PLAIN, with_final_reads("messages", SENDS, results), metrics)
+    losses = losses_of(with_final_reads("messages", SENDS, results))
     assert [(loss.count, loss.is_unknown) for loss in losses] == expected
 
 
+def test_servers_that_have_diverged_prove_neither_a_loss_nor_that_there_was_none():
+    assert losses_of(with_final_reads("messages", SENDS, [(1, 3), (1, 2), (1,)])) is None
+
+
 def test_incomplete_final_reads_do_not_prove_that_nothing_was_lost():
-    assert losses_of(PLAIN, with_final_reads("messages", SENDS, [(1, 2, 3), None, (1, 2, 3)]), ALL_DELIVERED) is None
+    assert losses_of(with_final_reads("messages", SENDS, [(1, 2, 3), None, (1, 2, 3)])) is None
 
 
 def test_the_missing_elements_of_a_set_are_lost_writes():
     adds = [replace(operation, function="add") for operation in SENDS]
     run = with_final_reads("linearizable-set", adds, [(2,)] * 3)
-    (loss,) = losses_of(PLAIN, run, {})
+    (loss,) = losses_of(run)
     assert (loss.item, loss.count, loss.share) == ("write", 2, pytest.approx(2 / 3))
-    (by_metric,) = losses_of(PLAIN, run, {"writes_lost_to_older": 5}, row_at=lambda at_ns: 1)
-    assert (by_metric.count, by_metric.users, by_metric.acknowledged_by_row) == (5, (), ((1, 2),))
 
 
 def test_a_missing_event_is_a_loss_only_if_its_order_was_kept():
-    losses = losses_of(PLAIN, with_final_reads("orders", SENDS, [((1, 2), ())] * 3), {})
+    losses = losses_of(with_final_reads("orders", SENDS, [((1, 2), ())] * 3))
     assert [(loss.item, loss.count) for loss in losses] == [("order", 1), ("event", 2)]
 
 
@@ -73,7 +72,7 @@ def test_a_loss_has_the_users_times_and_rows_of_its_acknowledgements():
     kept = [send(2_500, "within"), send(2_600, "of others", node=EU), send(3_500, "between")]
     read = ok(9_000, 10, result=tuple(operation.value for operation in kept))
     run = of_messages([*lost, *kept, fail(2_700, 10, "send", value="failed"), read])
-    (loss,) = losses_of(PLAIN, run, {"lost_messages": 3}, row_at=lambda at_ns: 1 if at_ns < 3_000 * MS else 2)
+    (loss,) = losses_of(run, row_at=lambda at_ns: 1 if at_ns < 3_000 * MS else 2)
     assert loss.users == (UserGroup("us", "register", "send"),)
     assert [(round(begin_ms), round(end_ms)) for begin_ms, end_ms in loss.spans_ms] == [(2_010, 2_910), (4_010, 4_010)]
     assert loss.length_ms == pytest.approx(900)
@@ -81,53 +80,33 @@ def test_a_loss_has_the_users_times_and_rows_of_its_acknowledgements():
     assert loss.acknowledged_by_row == ((1, 2), (2, 1))
 
 
-@pytest.mark.parametrize(("counted", "has_details"), [(1, False), (2, True), (3, False)])
-def test_a_metric_proves_the_messages_that_an_ordinary_read_lacks_only_if_it_counts_as_many(counted, has_details):
-    run = of_messages([send(2_000, "a"), send(3_000, "b"), ok(9_000, 10, result=())])
-    (loss,) = losses_of(PLAIN, run, {"lost_messages": counted}, row_at=lambda at_ns: 1)
-    assert (loss.count, bool(loss.users), bool(loss.acknowledged_by_row)) == (counted, has_details, has_details)
-
-
 @pytest.mark.parametrize(
-    ("read_ms", "result", "metrics", "expected"),
+    ("read_ms", "result", "expected"),
     [
-        pytest.param(3_011, ("a",), ALL_DELIVERED, (), id="read after the time to settle"),
-        pytest.param(3_010, ("a",), ALL_DELIVERED, None, id="read too soon"),
-        pytest.param(9_000, ("a",), {"undelivered_messages": 1}, None, id="not delivered"),
-        pytest.param(9_000, (), ALL_DELIVERED, None, id="missing without a proof"),
-        pytest.param(9_000, 7, ALL_DELIVERED, None, id="a result of another shape"),
+        pytest.param(3_011, ("a",), (), id="read after the time to settle"),
+        pytest.param(3_010, ("a",), None, id="read too soon"),
+        pytest.param(9_000, 7, None, id="a result of another shape"),
     ],
 )
-def test_only_a_late_and_complete_read_proves_that_nothing_was_lost(read_ms, result, metrics, expected):
-    run = of_messages([send(2_000, "a"), ok(read_ms, 10, result=result)])
-    assert losses_of(PLAIN, run, metrics) == expected
+def test_only_a_late_and_complete_read_proves_that_nothing_was_lost(read_ms, result, expected):
+    assert losses_of(of_messages([send(2_000, "a"), ok(read_ms, 10, result=result)])) == expected
 
 
 def test_a_run_without_writes_proves_nothing():
-    assert losses_of(PLAIN, of_messages([ok(9_000, 10, result=())]), ALL_DELIVERED) is None
+    assert losses_of(of_messages([ok(9_000, 10, result=())])) is None
 
 
-@pytest.mark.parametrize(("is_bound", "expected"), [(0, ()), (1, None)])
-def test_a_set_has_lost_nothing_only_if_its_metric_is_exact(is_bound, expected):
-    run = recording([ok(2_000, 10, "add", value=1), ok(9_000, 10, result=(1,))], model="linearizable-set")
-    assert losses_of(PLAIN, run, {"writes_lost": 0, "writes_lost_is_bound": is_bound}) == expected
+def test_only_final_reads_prove_that_a_set_has_lost_nothing():
+    adds = [replace(operation, function="add") for operation in SENDS]
+    assert losses_of(with_final_reads("linearizable-set", adds, [(1, 2, 3)] * 3)) == ()
+    assert losses_of(recording([*adds, ok(9_000, 10, result=(1, 2, 3))], model="linearizable-set")) is None
 
 
-@pytest.mark.parametrize(
-    ("function", "metrics", "expected"),
-    [
-        ("write", {}, True),
-        ("cas", {}, True),
-        ("add", {}, False),
-        ("write", {"writes_lost_is_bound": 0}, False),
-        ("write", {"confirmed_lost": 3, "writes_lost": 3}, False),
-        ("write", {"confirmed_lost": 4, "writes_lost": 3}, True),
-        ("write", {"confirmed_lost": 4, "writes_lost": 2}, False),
-    ],
-)
-def test_three_lost_writes_are_a_lower_bound_if_others_may_have_been_replaced(function, metrics, expected):
-    loss = harm("lost", who=(UserGroup("eu", "register", function),), count=3)
-    assert _may_hide_more(loss, {"writes_lost_is_bound": 1} | metrics) == expected
+@pytest.mark.parametrize(("function", "result", "is_bound"), [("write", 1, True), ("add", (1,), False)])
+def test_two_lost_writes_are_a_lower_bound_if_others_may_have_been_replaced(function, result, is_bound):
+    writes = [replace(operation, function=function) for operation in SENDS]
+    (loss,) = losses_of(with_final_reads("register", writes, [result] * 3))
+    assert (loss.count, loss.is_lower_bound) == (2, is_bound)
 
 
 def test_a_run_with_writes_checks_for_losses_only_with_final_reads_or_a_check():

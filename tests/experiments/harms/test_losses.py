@@ -11,17 +11,17 @@ from msgspec.structs import replace
 from support.command import splitbrain
 from support.stores.listing import runs
 
+from splitbrain.actors.events.standbys import Promoted
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import CallBegan
-from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.measure.metrics.deliveries import NEVER_DELIVERED, deliveries_in
+from splitbrain.experiments.measure.metrics.losses.promotions import lost_in_promotions
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import merged
 from splitbrain.experiments.results.harms.evidence import file as evidence_file
-from splitbrain.experiments.results.harms.losses.lost_writes import checks_losses, losses_of
-from splitbrain.experiments.results.harms.losses.promotions import lost_in_promotions
+from splitbrain.experiments.results.harms.losses.lost_writes import losses_of
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.recorded import recording_of
 
@@ -85,8 +85,8 @@ def stored(folder, text, check=""):
     return run
 
 
-def losses(run, recording=None, metrics=None):
-    return losses_of(run.plan, recording or recording_of(run), run.summary.metrics if metrics is None else metrics)
+def losses(run, recording=None):
+    return losses_of(recording or recording_of(run))
 
 
 def on_disk(run):
@@ -159,7 +159,7 @@ def test_the_record_of_a_promotion_counts_the_acknowledged_elements_that_the_set
         recording = recording_of(run)
         answered = [one for one in recording.history if one.outcome == "ok"]
         gone = {one.value for one in answered if one.function == "add"} - set(answered[-1].result)
-        assert len(list(lost_in_promotions(run.plan, recording))) == len(gone)
+        assert len(list(lost_in_promotions(recording))) == len(gone)
 
 
 def test_a_store_that_keeps_the_last_write_overwrites_and_is_not_stale(tmp_path):
@@ -167,14 +167,14 @@ def test_a_store_that_keeps_the_last_write_overwrites_and_is_not_stale(tmp_path)
     run = stored(tmp_path, text + "workload: {siblings: {rate: 30/s, keys: 9, settle: 2s}}")
     (harm,) = run.summary.impact.usual_harms
     assert (harm.kind, harm.is_overwritten, harm.count) == ("lost", True, run.summary.metrics["writes_lost"])
+    assert run.summary.metrics["writes_overwritten"] == harm.count
 
 
-def test_a_failed_check_proves_the_loss_of_elements(tmp_path):
-    run = stored(tmp_path, PROMOTION)
-    assert losses(run, metrics={}) is None
-    plan, recording = replace(run.plan, check=("set",)), recording_of(run)  # a check of a run without final reads
-    assert checks_losses(plan, recording)
-    (harm,) = losses_of(plan, recording, {}, [CHECKERS["set"](recording)])
+def test_a_late_read_at_the_last_leader_proves_the_loss_of_elements(tmp_path):
+    run = stored(tmp_path, PROMOTION.replace("duration: 5s", "duration: 17s"))
+    recording = recording_of(run)
+    events = [observed for observed in recording.events if not isinstance(observed.event, Promoted)]  # as if real
+    (harm,) = losses(run, replace(recording, events=events))
     assert harm.count == run.summary.metrics["confirmed_lost"]
 
 
@@ -183,6 +183,7 @@ def test_a_promotion_loses_each_write_once(tmp_path, final):
     run = stored(tmp_path, PROMOTION + final)
     (harm,) = losses(run)
     assert (harm.count, harm.lacking, harm.is_unknown) == (run.summary.metrics["confirmed_lost"], (), False)
+    assert (run.summary.metrics["writes_lost"], run.summary.metrics["writes_lost_is_bound"]) == (harm.count, 0)
 
 
 def test_final_reads_of_registers_give_a_lower_bound(tmp_path):
@@ -201,28 +202,29 @@ def test_only_final_reads_of_a_set_show_that_all_writes_are_kept(tmp_path):
     run = stored(tmp_path, "cluster: {nodes: 3}\nsystem: raft\nworkload: {set: {rate: 20/s}}\nduration: 2s\n" + FINAL)
     recording = recording_of(run)
     assert losses(run) == ()
-    assert losses(run, replace(recording, final=None), {}) is None
+    assert losses(run, replace(recording_of(run), final=None)) is None
 
     since_ns = recording.final.wait_from_ns
     silent = [replace(one, outcome="fail") if one.invoke_ns >= since_ns else one for one in recording.history]
-    (harm,) = losses(run, replace(recording, history=silent), {})
+    (harm,) = losses(run, replace(recording, history=silent))
     assert (harm.count, harm.is_unknown) == (0, True)
 
 
 @pytest.mark.parametrize("model", ["register", "siblings", "carts", "messages", "orders", "other"])
 @pytest.mark.parametrize("result", [7, ({"a": 1},), (), None])
-def test_results_of_any_shape_hide_no_metric(queue, model, result):
+def test_results_of_any_shape_prove_no_loss(queue, model, result):
     recording = recording_of(queue)
     history = [replace(one, result=result) for one in recording.history]
     odd = replace(recording, history=history, models=dict.fromkeys(recording.models, model))
     deliveries_in(odd)
-    assert sum(harm.count for harm in losses(queue, odd, {"writes_lost_to_older": 3}) if harm.item == "write") >= 3
+    assert not [harm for harm in losses(queue, odd) or () if harm.item == "write"]
 
 
 def test_an_unclean_election_loses_records_that_consumers_already_had(tmp_path):
     run = stored(tmp_path, UNCLEAN)
     assert not run.summary.metrics["undelivered_messages"]
     assert [(harm.item, harm.is_unknown) for harm in losses(run)] == [("record", False)]
+    assert losses(run)[0].count == run.summary.metrics["records_lost"]
 
 
 def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_release_stored(tmp_path, monkeypatch):
@@ -230,7 +232,7 @@ def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_releas
         return {harm.item for harm in summary.impact.harms if harm.kind == "lost"}
 
     with monkeypatch.context() as earlier:
-        earlier.setattr("splitbrain.experiments.results.harms.losses.lost_writes._lost_records", lambda _: [])
+        earlier.setattr("splitbrain.experiments.measure.metrics.losses.records.lost_records", lambda _: 0)
         earlier.setattr("splitbrain.experiments.results.impact.run_impact.VERSION", 3)
         earlier.setattr(evidence_file, "VERSION", 4)
         run = stored(tmp_path, TWO_LOSSES)

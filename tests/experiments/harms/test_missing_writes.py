@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from support.histories.final_reads import operation, recording
 
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.results.harms.losses.missing_writes import LastReads
-from splitbrain.experiments.results.harms.losses.promotions import _matched
+from splitbrain.experiments.measure.metrics.losses.missing_writes import LastReads
+from splitbrain.experiments.measure.metrics.losses.promotions import _matched
 from splitbrain.experiments.results.harms.losses.remnants import proven_remnants
 
 ADDS = [operation(number, "add", 100 * number, 100 * number + 10, value=number) for number in (1, 2, 3)]

@@ -11,7 +11,8 @@ from splitbrain.actors.history import CallBegan
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.define.plan import PartPlan, WorkloadPlan
 from splitbrain.experiments.define.plan.plan import ServicePlan
-from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services, overwriting_workloads
+from splitbrain.experiments.measure.metrics.last_write_wins import overwriting_clients
+from splitbrain.experiments.results.harms.causes.calls import called_services, needed_services
 
 SERVICES = ("web", "api", "db", "cache")  # of one server each
 TOPOLOGY = Topology.of(dict.fromkeys(SERVICES, ("us",)))
@@ -51,9 +52,9 @@ def test_a_declared_call_counts_although_it_was_never_made():
     assert needed_services(plan_with(), run, "browse") == {"web", "api", "cache"}
 
 
-@pytest.mark.parametrize(("keeps_last_write", "expected"), [(True, ["query"]), (False, [])])
-def test_only_siblings_in_a_store_that_keeps_the_last_write_are_overwritten(keeps_last_write, expected):
-    models = {"browse": "carts", "query": "siblings", "look": "siblings"}
+@pytest.mark.parametrize(("keeps_last_write", "expected"), [(True, {"web", "api"}), (False, set())])
+def test_only_the_clients_that_reach_a_store_which_keeps_the_last_write_overwrite(keeps_last_write, expected):
+    topology = replace(TOPOLOGY, regions=("us",) * 7, asked=("web", "api", "cache"))
     known_of = {"db": SimpleNamespace(calls=(), keeps_last_write=keeps_last_write)}
-    run = replace(with_calls(("web", "api"), ("api", "db"), known_of=known_of), models=models)
-    assert overwriting_workloads(plan_with(), run) == expected
+    run = replace(with_calls(("web", "api"), ("api", "db"), known_of=known_of), topology=topology)
+    assert set(map(topology.service_of, overwriting_clients(run))) == expected

@@ -12,6 +12,7 @@ from splitbrain.actors.settings import MS
 from splitbrain.cluster.fault_description import Action
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStopped, ServerLoad
 from splitbrain.cluster.models.link_rule import LinkTrouble
+from splitbrain.experiments.measure.metrics.losses.promotions import _matched
 from splitbrain.experiments.measure.recording import ServiceInfo
 from splitbrain.experiments.results.harms.causes.conditions import Condition
 from splitbrain.experiments.results.harms.causes.links import cuts_of, lossy_links
@@ -19,7 +20,6 @@ from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.quorums import Quorums
 from splitbrain.experiments.results.harms.causes.saturation import saturation_of
 from splitbrain.experiments.results.harms.evidence.gather import evidence_of
-from splitbrain.experiments.results.harms.losses.promotions import _matched
 from splitbrain.experiments.results.store.harms import Cause
 
 (PART,) = PLAIN.parts

@@ -45,4 +45,4 @@ def test_a_write_is_lost_if_a_later_read_shows_one_that_had_ended_before_it(hist
         and read.invoke_ns > write.return_ns
         and writes[read.result].return_ns < write.invoke_ns
     }
-    assert lost_to_older(history) == len(lost)
+    assert len(lost_to_older(history)) == len(lost)

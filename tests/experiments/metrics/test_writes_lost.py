@@ -55,8 +55,8 @@ KEPT = put_and_get("k3", after_ms=100, finds=True)
     ],
 )
 def test_a_write_counts_as_lost_only_where_the_checker_is_sure_of_it(history, valid, lost) -> None:
-    empty = record(Topology(("lan",) * 4, 3), 2_000 * MS, 0, ())
-    run = replace(empty, history=sorted(history, key=lambda one: one.invoke_ns))
+    empty = record(Topology(("lan",) * 4, 1), 2_000 * MS, 0, ())  # with one server, no copy can lag
+    run = replace(empty, models={"siblings": "siblings"}, history=sorted(history, key=lambda one: one.invoke_ns))
     assert CHECKERS["writes-kept"](run).valid == valid
     assert METRICS["writes_lost"].of(Sample(run, run.history)) == lost
 

@@ -8,7 +8,7 @@ from support.plans.small import plans_of
 
 import splitbrain
 from splitbrain.experiments.define.plan.key_rotation import rotation_of
-from splitbrain.experiments.measure.metrics.final_reads import lost_writes
+from splitbrain.experiments.measure.metrics import METRICS, Sample
 from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.run.runner import controller_of
@@ -67,7 +67,7 @@ def assert_reads_each_key_everywhere(run):
     read = {(one.key, servers[one.process]) for _, one in final_reads(run) if one.outcome == "ok"}
     assert len(written) > SMALL["keys"]
     assert read >= {(key, server) for key in written for server in run.topology.servers}
-    assert lost_writes(run) == 0
+    assert METRICS["writes_lost"].of(Sample(run, ())) == 0
 
 
 @pytest.mark.parametrize("workload", ["set", "append"])
@@ -134,7 +134,7 @@ def test_one_lost_write_is_seen(plan, tmp_path, index, after, has_final):
     changes = {"workload": {"set": SMALL | {"rate": "100/s"}}} if has_final else {"final": None}
     run = recorded(plan(**own_store(tmp_path, "Loses", index=index, after=after), **changes, duration="2s"))
     assert [verdict.valid for verdict in verdicts_of(["set", "set-full", "linearizable"], run).values()] == [False] * 3
-    assert not has_final or lost_writes(run) == 1
+    assert not has_final or METRICS["writes_lost"].of(Sample(run, ())) == 1
 
 
 def test_a_class_that_ignores_the_key_passes_a_long_run(plan, tmp_path):

@@ -15,8 +15,8 @@ from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.store.folder import EVIDENCE
 
-VERSION = 6  # a file of another version is ignored
-_WITH_LESS_ON_LOSSES = (4, 5)  # these versions differ only in their losses, so they are read if a run has none
+VERSION = 7  # a file of another version is ignored
+_WITH_LESS_ON_LOSSES = (4, 5, 6)  # these differ only in their losses, so they are read if nothing suggests one
 _COLUMN = np.dtype("<i8")
 
 
@@ -54,5 +54,6 @@ def unpacked(content: bytes) -> Evidence | None:
         )
     except ValueError, zlib.error, msgspec.DecodeError:
         return None
-    is_old_but_complete = stored.version in _WITH_LESS_ON_LOSSES and not stored.facts.losses
+    may_have_losses = stored.facts.losses or requests.stale.any()  # a read that lacks a write is stale
+    is_old_but_complete = stored.version in _WITH_LESS_ON_LOSSES and not may_have_losses
     return Evidence(stored.facts, requests) if stored.version == VERSION or is_old_but_complete else None

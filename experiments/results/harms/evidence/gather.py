@@ -16,7 +16,6 @@ from splitbrain.cluster.journal import ServerLoad
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.measure.checkers.final_reads import final_reads_differ
-from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.metrics.user_table import table_of, with_deliveries
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
@@ -26,7 +25,6 @@ from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import FAILED, Group, Requests
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan, fault_label, numbered
-from splitbrain.experiments.results.harms.causes.calls import overwriting_workloads
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.states import is_ever_impaired
 from splitbrain.experiments.results.harms.evidence.evidence import SLACK_NS, Evidence, Facts, Planned
@@ -36,9 +34,7 @@ from splitbrain.experiments.results.store.summary import NEVER_SENT
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 
-def evidence_of(
-    plan: Plan, recording: Recording, metrics: Mapping[str, float], verdicts: Iterable[Verdict] = ()
-) -> Evidence:
+def evidence_of(plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Evidence:
     """The evidence in a run's whole recording.
 
     A run's final phase waits, and then reads what was written. Requests, their causes and outages count only up to that
@@ -58,13 +54,24 @@ def evidence_of(
     facts = replace(
         facts,
         outages=outages,
-        losses=losses_of(plan, recording, metrics, verdicts, row_at=facts.row_at if facts.faults else None),
-        keeps_last_write=bool(overwriting_workloads(plan, before_wait)),
+        losses=losses_of(recording, row_at=facts.row_at if facts.faults else None),
+        keeps_last_write=_keeps_last_write(before_wait),
         checks_losses=checks_losses(plan, recording),
         has_whole_table=_is_kept_whole(table),
     )
     evidence = _with_optional_facts(Evidence(facts, requests), plan, recording, metrics)
     return Evidence(_with_outages_by_step(evidence.facts), evidence.requests)
+
+
+def _keeps_last_write(recording: Recording) -> bool:
+    """Whether a workload of siblings uses a store that keeps only the last write."""
+    if "siblings" not in recording.models.values():
+        return False
+    from splitbrain.experiments.measure.metrics.last_write_wins import (
+        overwriting_clients,  # lazy: few runs have siblings
+    )
+
+    return bool(overwriting_clients(recording))
 
 
 def _may_have_other_causes(plan: Plan, recording: Recording) -> bool:

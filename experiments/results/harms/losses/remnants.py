@@ -10,19 +10,18 @@ from contextlib import suppress
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.final_state.carts import cart_outcomes
 from splitbrain.experiments.measure.checkers.final_state.write_anomalies import judge_siblings
+from splitbrain.experiments.measure.metrics.losses.items import UNREADABLE, missing_of_keys
+from splitbrain.experiments.measure.metrics.losses.missing_writes import Lacked, LastReads
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.harms.losses.items import Metrics, missing_of_keys
-from splitbrain.experiments.results.harms.losses.lost_writes import UNREADABLE
-from splitbrain.experiments.results.harms.losses.missing_writes import Lacked
 
 
-def proven_remnants(recording: Recording, metrics: Metrics) -> dict[str, int]:
+def proven_remnants(recording: Recording, metrics: Mapping[str, float]) -> dict[str, int]:
     """For each metric that counts remnants: how many removals are missing from all final reads of their key."""
     counts = {}
     for name, (model, lacked) in _REMOVALS.items():
         if metrics.get(name):
             with suppress(*UNREADABLE):
-                fates = [fate for _, fate in missing_of_keys(recording, model, lacked)]
+                fates = [fate for _, fate in missing_of_keys(recording, LastReads(recording), model, lacked)]
                 counts[name] = min(fates.count("lost") + fates.count("early"), int(metrics[name]))
     return counts
 
@@ -30,7 +29,7 @@ def proven_remnants(recording: Recording, metrics: Metrics) -> dict[str, int]:
 def items_back(recording: Recording) -> int:
     """How many removed items of carts any final read shows."""
     with suppress(*UNREADABLE):
-        removals = missing_of_keys(recording, "carts", _lacked_cart_removals)
+        removals = missing_of_keys(recording, LastReads(recording), "carts", _lacked_cart_removals)
         return len({(removal.key, removal.value) for removal, _ in removals})
     return 0
 

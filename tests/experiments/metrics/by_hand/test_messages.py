@@ -3,7 +3,6 @@
 from support.histories.timelines import info, metrics_of, ok
 
 from splitbrain.actors.events.streams import Evicted, GroupsRestored, HighWatermark, Lagged, Missed, Rebalanced
-from splitbrain.experiments.measure.metrics.consumers import Partition
 
 
 def test_the_last_read_shows_the_effects_of_messages_warm_up_included():
@@ -105,15 +104,3 @@ def test_a_processed_offset_is_not_missed_unless_a_truncated_log_reuses_it():
     skipped = (4_000, 1, Missed("g", partition=0, records=13, log="n", offset=25))
     assert metrics_of(events=[processed, skipped], system_events=(Missed,))["missed_records"] == 25 - 20
     assert metrics_of(events=[processed, truncated, skipped], system_events=(Missed,))["missed_records"] == 25 - 12
-
-
-def test_a_partition_loses_what_a_new_leader_lacks_and_what_the_deposed_one_commits_beyond_that():
-    def lost(*watermarks):
-        partition = Partition()
-        for epoch, high, end in watermarks:
-            partition.take(HighWatermark(partition=0, epoch=epoch, high=high, end=end))
-        return partition.lost
-
-    assert lost((1, 100, 100), (2, 70, 90), (1, 120, 120), (2, 200, 200), (1, 125, 130)) == 125 - 90
-    assert lost((1, 100, 115), (2, 70, 110), (1, 105, 115)) == 0
-    assert lost((1, 100, 115), (2, 70, 110), (1, 115, 115)) == 115 - 110

@@ -3,10 +3,12 @@
 import pytest
 from support.histories.timelines import EU, US, fail, info, metrics_of, ok
 
+from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.recording.recording import FinalRecord
 
+LEADER = (0, 0, RoleChanged("leader", 1))
 WRITES = [ok(100, 10, "write", value=1), ok(1_990, 10, "write", value=2)]  # the second is acknowledged at 2,000
 
 
@@ -60,11 +62,11 @@ def test_reads_are_binned_by_the_age_of_the_last_write():
     assert metrics["stale_share[age=80-160ms]"] == 1
 
 
-def test_an_acknowledged_add_is_lost_if_any_final_read_lacks_it():
+def test_an_acknowledged_add_is_missing_if_any_final_read_lacks_it():
     history = [ok(500 * value, 10, "add", value=value) for value in (1, 2, 3, 4)]
     history += [info(3_000, 10, "add", value=5), fail(4_000, 10, "add", value=6)]
     metrics = with_final_reads(history, [(3, 4), (2, 4), (1, 2, 3, 4)], "linearizable-set")
-    assert metrics["writes_lost"] == 3
+    assert metrics["writes_lost"] == 0
     assert metrics["writes_missing"] == 3
     assert metrics["writes_lost_is_bound"] == 0
     assert metrics["operations"] == 5  # neither the first add nor the final reads
@@ -79,14 +81,20 @@ def test_a_register_has_lost_the_writes_that_began_after_that_of_its_final_value
     assert metrics["writes_lost_is_bound"] == 1
 
 
-def test_without_final_reads_only_a_late_read_proves_a_loss():
-    assert metrics_of([*WRITES, ok(10_000, 10, result=1)], model="register")["writes_lost"] == 1
-    assert metrics_of([*WRITES, ok(2_001, 10, result=1)], model="register")["writes_lost"] is None
+def test_without_final_reads_only_a_late_read_that_meets_no_lagging_copy_proves_a_loss():
+    def lost(read_ms, server):
+        history = [*WRITES, ok(read_ms, 10, result=1, server=server)]
+        return metrics_of(history, events=[LEADER], model="register")["writes_lost"]
+
+    assert lost(10_000, server=0) == 1
+    assert lost(10_000, server=1) is None
+    assert lost(2_001, server=0) is None
 
 
 def test_the_losses_of_keys_add_up():
-    other_key = [ok(2_000, 10, "write", key="k2", value=7), ok(10_100, 10, key="k2", result=None)]
-    assert metrics_of([*WRITES, ok(10_000, 10, result=None), *other_key], model="register")["writes_lost"] == 2 + 1
+    other_key = [ok(2_000, 10, "write", key="k2", value=7), ok(10_100, 10, key="k2", result=None, server=0)]
+    history = [*WRITES, ok(10_000, 10, result=None, server=0), *other_key]
+    assert metrics_of(history, events=[LEADER], model="register")["writes_lost"] == 2 + 1
 
 
 @pytest.mark.parametrize(("read_ms", "share"), [(2_005, 0), (2_006, 1)])

@@ -4,10 +4,14 @@ import pytest
 import yaml
 from support.stores.spied import Spied
 
+from splitbrain.experiments.measure.metrics import measure
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.nodes import Actor, Reply, Request
 
-COVERS = ("writes_lost_is_bound",)
+COVERS = (
+    *("writes_lost_is_bound", "writes_overwritten", "orders_lost", "records_lost"),
+    *("writes_lagging", "items_lagging", "messages_lagging", "orders_lagging", "events_lagging"),
+)
 FAILOVER = """
 cluster: {latency: {us: {eu: 40ms}}}
 services:
@@ -43,11 +47,10 @@ def test_it_counts_the_acknowledged_elements_that_the_new_primary_lacks():
     assert valid is False
 
 
-def test_registers_have_a_lower_bound_since_overwriting_hides_that_loss():
-    spied = Spied()
-    metrics = spied.run(yaml.safe_load(FAILOVER % "register"))
+def test_the_servers_record_shows_the_losses_that_a_register_hides():
+    metrics = Spied().run(yaml.safe_load(FAILOVER % "register"))
     assert metrics["confirmed_lost"] > metrics["writes_missing"]
-    assert (metrics["writes_lost"], metrics["writes_lost_is_bound"]) == (metrics["writes_missing"], 1)
+    assert (metrics["writes_lost"], metrics["writes_lost_is_bound"]) == (metrics["confirmed_lost"], 0)
 
 
 @pytest.mark.parametrize("workload", ["register", "set"])
@@ -91,17 +94,19 @@ class Alone(Actor):
 
 
 @pytest.mark.parametrize(("keys", "is_overwritten"), [(300, False), (2, True)])
-def test_registers_have_a_value_if_written_once_and_else_a_bound(keys, is_overwritten):
+def test_registers_that_one_server_keeps_to_itself_are_missing_but_not_lost(keys, is_overwritten):
     workload = {"register": {"rate": "10/s", "keys": keys, "mix": {"write": "100%"}}}
     system = {"use": f"{__file__}:Alone"}
     document = {"cluster": {"nodes": 2}, "system": system, "workload": workload, "duration": "600ms", "final": {}}
     lost, valid, spied = judged(document, "linearizable")
     keys_written = [write.key for write in spied.recording.history if write.function == "write"]
     assert (len(set(keys_written)) < len(keys_written), valid) == (is_overwritten, False)
-    assert 0 < lost <= len(keys_written) if is_overwritten else lost == len(keys_written)
+    missing = measure(spied.recording)["writes_missing"]
+    assert 0 < missing <= len(keys_written) if is_overwritten else missing == len(keys_written)
+    assert lost == 0 or "whose copy will last" in lost
 
 
-def test_siblings_that_only_one_server_lacks_count_as_for_the_checker():
+def test_siblings_that_only_some_servers_lack_lag_and_fail_the_checker():
     no_repair = {"read_repair": "none", "anti_entropy": "none", "hinted_handoff": False}
     document = {
         "cluster": {"nodes": 3},
@@ -111,5 +116,34 @@ def test_siblings_that_only_one_server_lacks_count_as_for_the_checker():
         "chaos": [{"at": "100ms", "partition": {"isolate": "n1"}}],
         "final": {"wait": "2s"},
     }
-    lost, valid, _ = judged(document, "writes-kept")
-    assert (lost > 0, valid) == (True, False)
+    lost, valid, spied = judged(document, "writes-kept")
+    assert (lost, measure(spied.recording)["writes_lagging"] > 0, valid) == (0, True, False)
+
+
+UNCLEAN = """
+services:
+  shop: {sender: {acks: all}}
+  log: {nodes: 2, broker: {partitions: 1, replicas: 2, min_in_sync: 1, lag: 200ms}}
+  keeper: {keeper: {unclean: true, session: 200ms, beat_every: 50ms}}
+  consumer: {worker: {group: {faster: 50}}}
+  inbox: {inbox: {}}
+workload: {messages: {phases: [{for: 1500ms, rate: 20/s}, {for: 5s, rate: 0/s}]}}
+duration: 5s
+max_affected: all
+final: {wait: 2s}
+chaos:
+  - {at: 500ms, for: 1700ms, kill: log2}
+  - {at: 2s, for: 1500ms, kill: log1}
+"""
+
+
+@pytest.mark.parametrize("returns_as_leader", [False, True])
+def test_the_lost_records_are_the_acknowledged_ones_that_the_log_lacks_in_the_end(returns_as_leader):
+    document = yaml.safe_load(UNCLEAN)
+    if returns_as_leader:
+        document["chaos"].append({"at": "3200ms", "for": "1500ms", "kill": "log2"})
+    spied = Spied()
+    metrics = spied.run(document)
+    sent = sum(send.function == "send" and send.outcome == "ok" for send in spied.recording.history)
+    (kept,) = {broker.partitions[0].end for broker in spied.actors("log").values()}
+    assert (metrics["records_lost"], kept == sent) == (sent - kept, returns_as_leader)

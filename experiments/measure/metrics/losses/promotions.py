@@ -8,26 +8,26 @@ import heapq
 from collections.abc import Iterable, Iterator, Sequence
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.measure.metrics.sample import Sample
 from splitbrain.experiments.measure.metrics.standbys import confirmations, databases
+from splitbrain.experiments.measure.metrics.stores import clients_of
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.harms.causes.calls import needed_services
+from splitbrain.experiments.measure.recording.services import sent_by
 
 
-def lost_in_promotions(plan: Plan, recording: Recording) -> Iterator[Operation]:
+def lost_in_promotions(recording: Recording) -> Iterator[Operation]:
     """The acknowledged writes that match the entries which a primary confirmed, and its successor lacked."""
     for database in databases(Sample(recording, ())):
         service = recording.topology.service_of(database.servers[0])
-        callers = {name for name in recording.models if service in needed_services(plan, recording, name)}
+        clients = clients_of(recording, {service})
         for primary, (kept_ns, lost_ns) in confirmations(database).items():
             if not lost_ns:
                 continue
             # A write that went to another service may have reached this primary through that one.
             writes = [
                 write
-                for write in _acknowledged_writes(recording, callers)
+                for write in _acknowledged_writes(sent_by(recording.history, clients))
                 if write.server == primary or write.server not in database.servers
             ]
             kept = set(_matched(writes, kept_ns, recording.clock_bound_ns))
@@ -36,9 +36,9 @@ def lost_in_promotions(plan: Plan, recording: Recording) -> Iterator[Operation]:
                 yield others[index]
 
 
-def _acknowledged_writes(recording: Recording, workloads: set[str]) -> Iterator[Operation]:
-    for operation in recording.history:
-        if operation.outcome == "ok" and operation.function not in READS and operation.workload in workloads:
+def _acknowledged_writes(history: Iterable[Operation]) -> Iterator[Operation]:
+    for operation in history:
+        if operation.outcome == "ok" and operation.function not in READS:
             yield operation
 
 

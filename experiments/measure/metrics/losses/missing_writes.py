@@ -1,7 +1,8 @@
 """The acknowledged writes that the deciding reads of their key lack.
 
-The *deciding* reads of a key are its final reads, or without those its last read. That one may have met the only
-replica that lacks a write, so it proves nothing by itself.
+The *deciding* reads of a key are its final reads, or without those its last read. A write is lost if all final reads
+lack it, or that of the last leader: a copy on a deposed primary, or on a standby that followed it, will not last.
+An ordinary read may have met the only replica that lacks a write, so it needs a `Proof`.
 """
 
 from collections import defaultdict
@@ -13,6 +14,8 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.measure.checkers.final_reads import why_too_early
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
+from splitbrain.experiments.measure.metrics.losses.items import finished_ns
+from splitbrain.experiments.measure.metrics.losses.proofs import LastLeaders, Proof, no_proof
 from splitbrain.experiments.measure.metrics.missed_writes import Writes, keys_of, keys_of_piece
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
@@ -20,15 +23,17 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 
 WriteId = TypeVar("WriteId")
 Fate: TypeAlias = Literal[
-    "lost",  # every server's final read lacks it, or there is another proof
+    "lost",  # the reads prove it
+    "rolled back",  # the servers' own record shows that a promoted standby lacked it
     "overwritten",  # by a write that had not seen it, in a store that keeps the last write
     "unknown",  # a server whose final read failed may have it
-    "early",  # every server's final read lacks it, but the system had not settled
+    "early",  # the final reads would prove the loss, but the system had not settled
+    "waiting",  # a message that consumers may still get
     "unproven",  # only an ordinary read lacks it
 ]
 Servers: TypeAlias = frozenset[NodeId]
 Missing: TypeAlias = tuple[Operation, Fate | Servers]
-"""A write that all deciding reads lack, with its fate; or one that only some lack, with their servers."""
+"""A missing write with its fate; or, if it only lags, with the servers that lack it."""
 Lacked: TypeAlias = Callable[[Sequence[Operation], Operation], Iterable[Operation]]
 """Gives those of some writes that a read lacks, although they were acknowledged before it and not overwritten."""
 
@@ -36,8 +41,10 @@ Lacked: TypeAlias = Callable[[Sequence[Operation], Operation], Iterable[Operatio
 class LastReads:
     """Finds the missing writes of one run."""
 
-    def __init__(self, recording: Recording) -> None:
+    def __init__(self, recording: Recording, is_proof: Proof = no_proof) -> None:
         self._recording = recording
+        self._is_proof = is_proof
+        self._leaders = LastLeaders(recording)
         self._final_servers = final_servers(recording)
 
     def of_registers_and_sets(self, history: Sequence[Operation]) -> Iterator[Missing]:
@@ -53,7 +60,7 @@ class LastReads:
             reads = self._deciding(writes.shown_to(all_reads))
             for number, fate in self._fates(reads, [writes.all_missed_by(read) for read in reads]):
                 acknowledged_ns = writes.ends_ns[number] - bound_ns  # `Writes` has added the clocks' bound
-                fates[reads[0].key, acknowledged_ns].append(fate)
+                fates[reads[0].key, acknowledged_ns].append(self._if_proven(fate, reads[0], acknowledged_ns))
         if not fates:
             return
         # `Writes` knows a write only by its number and its times, so a second pass finds the operations.
@@ -70,7 +77,11 @@ class LastReads:
         by_id = {(write.process, write.invoke_ns): write for write in writes}
         missed_by_read = [[(write.process, write.invoke_ns) for write in lacked(writes, read)] for read in reads]
         for write_id, fate in self._fates(reads, missed_by_read):
-            yield by_id[write_id], fate
+            write = by_id[write_id]
+            yield write, self._if_proven(fate, reads[0], finished_ns(write))
+
+    def _if_proven(self, fate: Fate | Servers, read: Operation, acknowledged_ns: int) -> Fate | Servers:
+        return "lost" if fate == "unproven" and self._is_proof(read, acknowledged_ns) else fate
 
     def _fates(
         self, reads: Sequence[Operation], missed_by_read: Sequence[Iterable[WriteId]]
@@ -81,10 +92,17 @@ class LastReads:
             for write_id in dict.fromkeys(missed):
                 lacking[write_id].append(read)
         for write_id, its_reads in lacking.items():
-            if len(its_reads) == len(reads):
+            if any(map(self._is_of_last_leader, its_reads)):
+                yield write_id, "lost" if self._had_settled else "early"
+            elif len(its_reads) == len(reads):
                 yield write_id, self._fate(reads)
             else:  # several reads decide only if they are final
                 yield write_id, frozenset(self._final_servers[read.process] for read in its_reads)
+
+    def _is_of_last_leader(self, read: Operation) -> bool:
+        """Whether a read is a final one that the last leader answered. An old run may not record who answered."""
+        asked = self._final_servers.get(read.process)
+        return asked is not None and self._leaders.led(asked if read.server is None else read.server, read)
 
     def _deciding(self, reads: Iterable[Operation]) -> list[Operation]:
         """The deciding ones among a key's successful reads, which come in order of invocation."""
