@@ -84,8 +84,7 @@ class Analysis(msgspec.Struct):
             return
         self.effects = effects_of(self.plan, self.recording)
         self.leader = first_leader(self.recording)
-        judged = with_verdicts(self.judged, self.added)
-        self.impact = impact_of_new_run(folder, self.plan, self.recording, judged.metrics, judged.verdicts.values())
+        self.impact = impact_of_new_run(folder, self.plan, self.recording, self.judged.metrics)
 
     def summary(self, folder: OpenRun) -> Summary:
         judged = with_verdicts(self.judged, self.added)

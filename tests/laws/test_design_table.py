@@ -154,7 +154,7 @@ def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_pat
     for row in rows:
         (run,) = runs_of(row, document)
         lost = sum(harm["count"] for harm in run["harms"] if harm["kind"] == "lost")
-        assert (row["values"]["writes lost"], row["texts"]["fails set"]) == (lost, "fails")
+        assert (row["values"]["writes_lost"], row["texts"]["fails set"]) == (lost, "fails")
     assert "writes" in screen
     assert "at the end" not in screen
     assert "at the end" in command("compare", "--full").out

@@ -5,18 +5,13 @@ A value is the median over all seeds.
 
 from collections.abc import Sequence
 from math import ceil
-from statistics import median, median_high
 from typing import Protocol
 
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.values import SeedValue, Value, metric_text
-from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, is_counted, item_harm_of
 from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.harms.cells import words
-from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses
-from splitbrain.experiments.results.harms.cells.medians import TopicHarms
-from splitbrain.experiments.results.harms.cells.run_cell import RunCell
 from splitbrain.experiments.results.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
@@ -52,7 +47,7 @@ def metric_value(name: str, case: Case) -> Value:
     """
     summaries = [summary for summary in case.summaries if name in summary.metrics]
     seed_values = [SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)) for run in summaries]
-    value = _median_value(seed_values, _format_of(name))
+    value = median_value(seed_values, _format_of(name))
 
     lag = lag_range(name, summaries) if any(map(has_lag, summaries)) else None
     if lag and lag.bound:
@@ -61,17 +56,10 @@ def metric_value(name: str, case: Case) -> Value:
     if name == LOST and not all(counts_all_losses(summary.metrics) for summary in summaries):
         text = f"at least {value.text}" if value.number else NONE_FOUND
         value = value._replace(text=text, is_bound=True)
-    return _of_some_runs(value, len(seed_values), case)
+    return of_some_runs(value, len(seed_values), case)
 
 
-def lacking_value(item: str, case: Case) -> Value:
-    """How many items only some servers lack: the median of the runs that have any, as for a loss."""
-    counts = [lacking.count for run in case.runs for lacking in run.impact.lacking if lacking.item == item]
-    count = median_high(counts or [0])
-    return _of_some_runs(Value(f"{count:,}", count), len(counts), case)
-
-
-def _median_value(seed_values: Sequence[SeedValue], text_of: _Format) -> Value:
+def median_value(seed_values: Sequence[SeedValue], text_of: _Format) -> Value:
     """The median of some seeds' values; an empty value if there are none."""
     numbers = [seed_value.number for seed_value in seed_values]
     are_bounds = [seed_value.is_bound for seed_value in seed_values]
@@ -91,50 +79,9 @@ def _format_of(name: str) -> _Format:
     return lambda number, is_bound: bounded(metric_text(name, number), is_bound=is_bound)
 
 
-def _count_text(number: float, *, is_bound: bool) -> str:
+def count_text(number: float, *, is_bound: bool) -> str:
     """As in a cell, a half is rounded up."""
     return f"at least {ceil(number):,}" if is_bound else f"{ceil(number):,}"
-
-
-def losses_in(case: Case) -> dict[ItemHarm, TopicHarms]:
-    """For each kind of loss or doubling, its harms over the seeds: the proven ones, or else those that may be."""
-    losses: dict[ItemHarm, TopicHarms] = {}
-    for topic_harms in case.at_the_end.topics:  # the proven ones come first
-        if loss := item_harm_of(topic_harms.harm):
-            losses.setdefault(loss, topic_harms)
-    return losses
-
-
-def loss_value(loss: ItemHarm, case: Case) -> Value:
-    """The count of one kind of loss or doubling: `12`, `0 (12 in 2 of 5 runs)`, `12 may be` or `not checked`."""
-    counts = (_loss_of_seed(loss, run_cell) for run_cell in case.at_the_end.run_cells)
-    seed_values = [count for count in counts if count is not None]
-    value = _median_value(seed_values, _count_text)
-    lost = losses_in(case).get(loss)
-    if lost is None:
-        return value if len(seed_values) == len(case.runs) else Value("not checked")
-    if lost.harm.is_unknown:
-        return _of_some_runs(Value(f"{lost.total:,} may be" if lost.total else UNKNOWN), lost.runs, case)
-    # The median over all seeds may be 0, so the value also has the median of only the runs that have the loss.
-    where_lost = median(in_run.total for in_run in lost.by_run)
-    text_where_lost = _count_text(lost.total, is_bound=lost.harm.is_lower_bound)
-    value = value._replace(is_bad=True, where_lost=where_lost, text_where_lost=text_where_lost)
-    value = _of_some_runs(value, lost.runs, case)
-    if lost.runs < len(seed_values):
-        return value._replace(note=f"{text_where_lost} in {value.note}")
-    return value
-
-
-def _loss_of_seed(loss: ItemHarm, run_cell: RunCell) -> SeedValue | None:
-    """One run's count of a kind of loss or doubling; None if the run can't tell, or did not look."""
-    harms = [harm for harm in run_cell.harms if item_harm_of(harm) == loss]
-    if proven := [harm for harm in harms if not harm.is_unknown]:
-        is_bound = any(harm.is_lower_bound for harm in proven)
-        return SeedValue(run_cell.summary, sum(harm.count for harm in proven), is_bound)
-    is_checked = loss.kind == "doubled" or checks_losses([run_cell.run])
-    if harms or not is_checked or not is_counted(loss, run_cell.run):
-        return None
-    return SeedValue(run_cell.summary, 0)
 
 
 def check_value(name: str, case: Case) -> Value:
@@ -162,7 +109,7 @@ def _worst_result_value(result_of_each_run: Sequence[str | None], case: Case) ->
     for result, text in RESULT_TEXTS.items():
         if result in results:
             value = Value(text) if result == UNKNOWN else Value(text, failed_share, is_bad=True)
-            return _of_some_runs(value, results.count(result), case)
+            return of_some_runs(value, results.count(result), case)
     return Value("passes", 0)
 
 
@@ -173,10 +120,10 @@ def untested_value(case: Case) -> Value:
         return Value("none", 0)
     steps = [step for summary in incomplete_runs for step in summary.untested_steps]
     faults = list(dict.fromkeys(step.fault for step in steps))
-    return _of_some_runs(Value(words.some(faults), len(faults), is_bad=True), len(incomplete_runs), case)
+    return of_some_runs(Value(words.some(faults), len(faults), is_bad=True), len(incomplete_runs), case)
 
 
-def _of_some_runs(value: Value, count: int, case: Case) -> Value:
+def of_some_runs(value: Value, count: int, case: Case) -> Value:
     """A value that says `2 of 5 runs`, unless the count is none of the runs, or all."""
     entry = words.in_runs_entry(count, len(case.runs))
     return value._replace(in_runs=entry).noted(f"{count} of {len(case.runs)} runs") if entry else value

@@ -13,13 +13,13 @@ from functools import partial
 from splitbrain.experiments.compare.designs import case_values
 from splitbrain.experiments.compare.designs.best import with_best
 from splitbrain.experiments.compare.designs.by_users import by_users
-from splitbrain.experiments.compare.designs.case_values import lacking_value
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.fewer_answers import CLEAR_FACTOR
+from splitbrain.experiments.compare.designs.loss_columns import loss_columns
 from splitbrain.experiments.compare.designs.rows import DesignRow, has_blocks, has_scenarios, runs_in
 from splitbrain.experiments.compare.designs.values import NO_ANSWERS, REFUSED, SLOWEST, DesignColumn, Value
 from splitbrain.experiments.compare.designs.worst_case import worst_case_column
-from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides.pairing import is_closed_loop
 from splitbrain.experiments.define.plan import Plan
@@ -27,6 +27,7 @@ from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
+from splitbrain.experiments.measure.metrics.reading import LOSSES
 from splitbrain.experiments.results.overview.check_results import other_expectations
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.overview.margins import with_margin
@@ -74,11 +75,10 @@ def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
     named_columns = [metric_column(name, rows) for name in named_metrics]
     columns = list(named_columns)
     columns += [column for column in _columns_of_users(rows) if column.name not in named_metrics]
-    # A metric and a loss may count the same anomaly under different names, so their numbers are compared.
+    # Two metrics may count the same anomaly, such as `writes_lost` and `writes_missing`, so numbers are compared.
     shown_counts = [column.numbers for column in named_columns if anomaly_of_metric(column.name)]
-    columns += [column for column in anomaly_columns(rows) if column.numbers not in shown_counts]
-    if not has_scenarios(rows):
-        columns += _lacking_columns(rows)
+    losses = (column for column in loss_columns(rows) if column.name not in named_metrics)
+    columns += [column for column in losses if column.numbers not in shown_counts]
     return sorted(columns, key=lambda column: not _counts_anomalies(column))
 
 
@@ -130,6 +130,8 @@ def metric_column(name: str, rows: Sequence[DesignRow]) -> DesignColumn:
     The metrics in OF_CALM_RUN are such costs. If some row has no calm case, a cost is of the worst case too.
     """
     title = _title(name, rows)
+    if name in LOSSES and (of_loss := next((column for column in loss_columns(rows) if column.name == name), None)):
+        return of_loss
     better = metric_definition(name).better
     value_of = partial(case_values.metric_value, name)
     # A metric that is better in neither direction has no worst case.
@@ -175,30 +177,6 @@ def _load_of(run: StoredRun) -> str:
 
 def _calm_or_first_case(row: DesignRow) -> Case:
     return next((case for case in row.cases if case.is_calm), row.cases[0])
-
-
-def losses_of(rows: Sequence[DesignRow]) -> list[ItemHarm]:
-    """Each kind of loss or doubling that some row has, or may have."""
-    cases = [case for row in rows for case in row.cases]
-    return list(dict.fromkeys(loss for case in cases for loss in case_values.losses_in(case)))
-
-
-def anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """A column for each kind of loss or doubling, such as `writes lost`, and then for each other anomaly."""
-    for loss in losses_of(rows):
-        title = f"{loss.item}s {loss.fate}"
-        yield worst_case_column(title, title, rows, partial(case_values.loss_value, loss), metric=LOST)
-    for anomaly in anomalies_in(runs_in(rows)):
-        if not anomaly.item_harm:
-            yield metric_column(anomaly.name, rows)
-
-
-def _lacking_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """What the final reads of only some servers lack. The blocks of scenarios have it in their cells."""
-    runs = [run for row in rows for run in row.cases[0].runs]
-    for item in dict.fromkeys(lacking.item for run in runs for lacking in run.impact.lacking):
-        values = tuple(lacking_value(item, row.cases[0]) for row in rows)
-        yield DesignColumn(f"lacking_{item}s", f"{item}s that some servers lack", values, better="lower", metric=LOST)
 
 
 def _columns_of_checks(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:

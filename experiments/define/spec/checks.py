@@ -48,6 +48,7 @@ from splitbrain.experiments.measure.checkers.linearizable.models import MODELS, 
 from splitbrain.experiments.measure.expect.grammar import Number, Own
 from splitbrain.experiments.measure.metrics import METRICS, metric_definition
 from splitbrain.experiments.measure.recording.services import caller
+from splitbrain.experiments.measure.users.constants import DELIVERY, SENDS
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.text.near_words import comes_near, did_you_mean
 
@@ -386,6 +387,8 @@ def _labels(path: Path, reference: expect.Reference, file: ExperimentFile) -> It
     functions = [
         function for workload in workloads_of(file) for function in (*workload.kind.functions, *mix_of(workload))
     ]
+    if any(workload.kind.model in SENDS for workload in workloads_of(file)):
+        functions.append(DELIVERY)
     workloads = [workload.called for workload in workloads_of(file)]
     if "service=" in reference.labels:  # other services call it too
         workloads += [caller(name, workloads) for name in placed(file)]

@@ -31,7 +31,12 @@ from splitbrain.experiments.measure.metrics.clocks import CLOCKS
 from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
 from splitbrain.experiments.measure.metrics.event_stores import EVENT_STORES
 from splitbrain.experiments.measure.metrics.faults import FAULTS
-from splitbrain.experiments.measure.metrics.final_reads import FINAL_READS, unless_unproven
+from splitbrain.experiments.measure.metrics.final_reads import (
+    FINAL_READS,
+    OF_WRITERS,
+    UNRESERVED_LOSSES,
+    losses_by_users,
+)
 from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.measure.metrics.leaders import LEADERS
 from splitbrain.experiments.measure.metrics.logs import LOGS
@@ -95,14 +100,15 @@ __all__ = [
 METRICS: dict[str, Metric] = {
     row.name: row
     for row in (
-        *(*OPERATIONS, AVAILABILITY, *OF_USERS, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES, *REPLICAS),
-        *(*STALENESS, *CACHES),
+        *(*OPERATIONS, AVAILABILITY, *OF_USERS, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES),
+        *(*FINAL_READS, *REPLICAS, *STALENESS, *CACHES),
         *(*TRANSACTIONS, *DISTRIBUTED, *MESSAGES, *REGIONS, *HOT_KEYS, *CLOCKS),
-        *(*STANDBYS, *STORAGE, *EVENT_STORES, *FINAL_READS, *PROGRAMS),
+        *(*STANDBYS, *STORAGE, *EVENT_STORES, *PROGRAMS),
     )
 }
 
 RESERVED = METRICS.keys() - {metric.name for metric in (DOWNTIME, IS_BOUND, NO_ANSWERS, OUTAGE_IS_BOUND, REFUSED_SHARE)}
+RESERVED -= UNRESERVED_LOSSES
 """The names that no own metric may have. An own metric may take any of the others."""
 
 SERVICE = "service"
@@ -156,7 +162,7 @@ def measure_with_reasons(
 ) -> tuple[dict[str, float | None], dict[str, str]]:
     """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
     if recording.final is None:
-        outcomes = _outcomes(recording, totals_of(recording), views)
+        outcomes = _outcomes(recording, totals_of(recording), views) | losses_by_users(recording)
     else:
         of_final_state = _of_final_state(settled(recording))
         outcomes = _outcomes(before_final_wait(recording), totals_of(recording), None, skipped=of_final_state)
@@ -173,12 +179,15 @@ def _of_final_state(recording: Recording) -> dict[str, Outcome]:
     """The metrics that include the final phase, for the whole run and for each service."""
     views = {f"[{SERVICE}={name}]": settled(view) for name, view in by_service(recording).items()}
     samples = {label: Sample(view, after_warm_up(view)) for label, view in {"": recording, **views}.items()}
-    return {
-        metric.name + label: unless_unproven(metric, metric.outcome(sample), sample.recording)
+    outcomes = {
+        metric.name + label: metric.outcome(sample)
         for label, sample in samples.items()
         for metric in METRICS.values()
         if metric.of_final_state and not (label and metric.of_run)
     }
+    for sample in samples.values():
+        outcomes |= losses_by_users(sample.recording)
+    return outcomes
 
 
 def _outcomes(
@@ -326,7 +335,8 @@ def _labelled(sample: Sample, label: str, service: str = "") -> dict[str, Outcom
 
 @cache
 def _with_labels(labels: frozenset[str]) -> list[Metric]:
-    return [metric for metric in METRICS.values() if labels.issubset(metric.labels) and metric not in OF_USERS]
+    others = (metric for metric in METRICS.values() if metric not in (*OF_USERS, *OF_WRITERS))
+    return [metric for metric in others if labels.issubset(metric.labels)]
 
 
 def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:

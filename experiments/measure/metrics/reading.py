@@ -11,7 +11,11 @@ _BOUND_IF = {
     **dict.fromkeys(_RECOVERIES, ("unrecovered", "recoveries_cut_short")),
 }
 
-LOSSES = ("writes_lost", "writes_missing", "lost_messages", "undelivered_messages", "events_lost", "items_lost")
+LOSSES = (
+    *("writes_lost", "items_lost", "lost_messages", "orders_lost", "events_lost", "records_lost"),
+    *("writes_lagging", "items_lagging", "messages_lagging", "orders_lagging", "events_lagging"),
+    *("writes_overwritten", "writes_missing", "undelivered_messages"),
+)
 """The metrics that count the data which is missing at the end. A file that asks for one gets a final phase."""
 
 

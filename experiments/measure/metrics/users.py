@@ -50,7 +50,7 @@ def _selections(totals: Totals, *, is_of_service: bool) -> Iterator[tuple[str | 
     """The label `workload` is for a run with several workloads, and for the callers of a service."""
     by_workload = is_of_service or len({group.workload for group in totals.groups}) > 1
     selections: list[tuple[str | None, ...]] = []
-    for region, workload, function in totals.table.groups():
+    for region, workload, function in totals.groups:
         selections += product((None, region), (None, workload if by_workload else None), (None, function or None))
     return iter(dict.fromkeys(selections))
 
@@ -155,7 +155,7 @@ LONGEST_OUTAGE = Metric(
     labels=IN_PHASES,
     more="These are the outages that screens show as `no answers`. An outage lasts at least 100 ms, and holds up at "
     "least five requests; two are enough if it hits a whole workload. Slow answers and failures that "
-    "come at random are no outage.",
+    "come at random are no outage. Messages that wait for their consumer count too, as the function `delivery`.",
 )
 NO_ANSWERS = Metric(
     "no_answers_ms",

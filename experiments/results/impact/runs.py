@@ -27,27 +27,24 @@ from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact
 
 if TYPE_CHECKING:  # they import numpy
-    from splitbrain.experiments.measure.checkers.verdict import Verdict
     from splitbrain.experiments.measure.recording import Recording
     from splitbrain.experiments.results.impact.run_impact import Calm
 
 
-def impact_of_new_run(
-    folder: Path, plan: Plan, recording: Recording, metrics: Mapping[str, float], verdicts: Iterable[Verdict]
-) -> Impact:
+def impact_of_new_run(folder: Path, plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Impact:
     """The harms of a run that has just ended, except its checks and doubles. Raises OSError."""
     from splitbrain.experiments.results.harms.evidence.file import write_evidence
     from splitbrain.experiments.results.harms.evidence.gather import evidence_of
     from splitbrain.experiments.results.impact.run_impact import impact_of
 
-    evidence = evidence_of(plan, recording, metrics, verdicts)
+    evidence = evidence_of(plan, recording, metrics)
     write_evidence(folder, evidence)
     impact = impact_of(plan, evidence)
     if plan.final is None:
         return impact
     from splitbrain.experiments.results.harms.losses.lacking import with_differing_reads
 
-    return with_differing_reads(impact, plan, recording, metrics)
+    return with_differing_reads(impact, recording)
 
 
 def impact_in(plan: Plan, recording: Recording, metrics: Mapping[str, float]) -> Impact:

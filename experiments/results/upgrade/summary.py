@@ -9,7 +9,6 @@ impact             It may also follow older rules. The harms are measured from t
 A run that failed or was cut off may lack the same parts, and gets them in the same way.
 """
 
-from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
 
@@ -90,13 +89,13 @@ def _with_harms(run: StoredRun, summary: Summary) -> Summary:
     """The summary with its harms by today's rules."""
     if summary.impact and not summary.impact.is_outdated:
         return summary
-    impact = remembered([run.path], "harms", Impact | None, partial(_measured_impact, run, summary.metrics))
+    impact = remembered([run.path], "harms", Impact | None, partial(_measured_impact, run))
     if impact is None:
         return summary
     return with_checks_and_doubles(replace(summary, impact=impact))
 
 
-def _measured_impact(run: StoredRun, metrics: Mapping[str, float]) -> Impact | None:
+def _measured_impact(run: StoredRun) -> Impact | None:
     """None if the run can't be read."""
     from splitbrain.experiments.results.harms.losses.lacking import with_differing_reads  # lazy: they import numpy
     from splitbrain.experiments.results.impact.run_impact import impact_of
@@ -106,5 +105,5 @@ def _measured_impact(run: StoredRun, metrics: Mapping[str, float]) -> Impact | N
     impact = impact_of(run.plan, evidence)
     if run.plan.final is not None:  # the evidence does not show how the final reads differ
         with suppress(StoreError):
-            return with_differing_reads(impact, run.plan, recording_of(run), metrics)
+            return with_differing_reads(impact, recording_of(run))
     return impact

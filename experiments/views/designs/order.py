@@ -8,8 +8,9 @@ from collections.abc import Collection, Sequence
 from functools import cached_property
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.columns import anomaly_columns, columns_of
+from splitbrain.experiments.compare.designs.columns import columns_of
 from splitbrain.experiments.compare.designs.fewer_answers import tiers_by_answers
+from splitbrain.experiments.compare.designs.loss_columns import loss_columns
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
 from splitbrain.experiments.compare.designs.values import REFUSED, DesignColumn
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
@@ -137,5 +138,5 @@ def _hidden_losses(table: DesignTable) -> list[DesignColumn]:
     if not table.is_requested and not any(map(anomaly_of_metric, table.sorted_by)):
         return []
     shown = {column.name for column in table.columns}
-    hidden = [column for column in anomaly_columns(table.rows) if column.name not in shown]
+    hidden = [column for column in loss_columns(table.rows) if column.name not in shown]
     return [column for column in hidden if any(value.is_bad for value in column.values)]

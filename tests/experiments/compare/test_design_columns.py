@@ -80,8 +80,8 @@ def refusing(size):
         ("latency_p99_ms", lambda size: harmed(metrics={"latency_p99_ms": size}), 5, "5 ms (worst 9 ms)"),
         ("throughput_ops_s", lambda size: harmed(metrics={"throughput_ops_s": size}), 5, "5/s (worst 1/s)"),
         ("stale_reads_share", lambda size: harmed(metrics={"stale_reads_share": size / 10}), 0.5, "50% (worst 90%)"),
-        ("writes lost", lambda size: harmed(grave("lost", count=size)), 5, "5 (worst 9)"),
-        ("writes doubled", lambda size: harmed(grave("doubled", count=size)), 5, "5 (worst 9)"),
+        ("writes_lost", lambda size: harmed(grave("lost", count=size)), 5, "5 (worst 9)"),
+        ("writes_doubled", lambda size: harmed(grave("doubled", count=size)), 5, "5 (worst 9)"),
     ],
 )
 def test_a_column_has_the_median_and_the_worst_seed(name, make, number, shown, sizes):
@@ -160,8 +160,8 @@ def test_a_harm_of_one_seed_gets_its_column():
         ("no_answers_ms", [down(2, 9, 1), down(2, 2, 1)], [False, False]),
         ("no_answers_ms", [down(0, 9, 0), down(0, 0, 0)], [False, True]),
         ("no_answers_ms", [down(0, 4, 0), down(9, 0, 0), down(0, 0, 1), down(0, 6, 0)], [False, False, True, False]),
-        ("writes lost", [losing(0, 9, 0), losing(0, 0, 0)], [False, True]),
-        ("writes lost", [losing(0, 9, 0), losing(1, 1, 1)], [False, False]),
+        ("writes_lost", [losing(0, 9, 0), losing(0, 0, 0)], [False, True]),
+        ("writes_lost", [losing(0, 9, 0), losing(1, 1, 1)], [False, False]),
     ],
 )
 def test_the_best_median_wins_unless_its_zero_hides_a_harm(name, designs, best):
@@ -334,20 +334,20 @@ def test_all_percentiles_are_titled_alike():
 def test_a_loss_of_a_few_seeds_is_never_zero_for_a_program():
     rows = (row("a", losing(0, 4, 0, 20, 0)),)
     (document,) = DesignTable(rows, (), tuple(columns_of(rows, ()))).to_json()["rows"]
-    assert document["texts"]["writes lost"] == "0 (12 in 2 of 5 runs; worst 20)"
-    assert document["values"]["writes lost"] == 12
+    assert document["texts"]["writes_lost"] == "0 (12 in 2 of 5 runs; worst 20)"
+    assert document["values"]["writes_lost"] == 12
 
 
 def test_a_seed_that_cannot_tell_its_losses_is_not_zero():
     unknown = [harmed(grave("lost", is_unknown=True)), harmed(checks_losses=False)]
-    assert text("writes lost", [*losing(4), *unknown]) == "4 (1 of 3 runs)"
+    assert text("writes_lost", [*losing(4), *unknown]) == "4 (1 of 3 runs)"
 
 
 def test_records_that_were_not_counted_are_not_zero():
     messages, records = (grave("lost", item=item, count=7) for item in ("message", "record"))
     counted = [harmed(records), harmed(messages), harmed(version=3)]
     uncounted = [harmed(messages, version=3), stored(record="history", impact=Impact(version=VERSION))]
-    values = column("records lost", *([made] for made in counted + uncounted))
+    values = column("records_lost", *([made] for made in counted + uncounted))
     assert [value.text for value in values] == ["7", "0", "0", "not checked", "not checked"]
 
 
