@@ -14,9 +14,9 @@ from splitbrain.experiments.compare import builder, comparison
 from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.answer.more_seeds import Options
 from splitbrain.experiments.compare.answer.verdict import result
-from splitbrain.experiments.compare.by_phase.user_table import user_table
 from splitbrain.experiments.compare.designs.of_group import table_of_sides
 from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.compare.metrics.of_users import user_records
 from splitbrain.experiments.compare.sides import named
 from splitbrain.experiments.compare.sides import pairing as sides
 from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
@@ -60,7 +60,6 @@ class Comparison:
         options: Options | None = None,
     ) -> None:
         self._compared, self._sides, self._metrics = compared, of_sides, metrics
-        self._fail_on, self._options = fail_on, options
         self._gate = gate_of(compared, fail_on, options) if fail_on else None
 
     def __repr__(self) -> str:
@@ -108,7 +107,7 @@ class Comparison:
         `low`, `high` and `mark`, which is "better", "worse", "probably better", "probably worse" or "". `window` is the
         phase in words, and `measure` repeats `metric`.
         """
-        return [cell for part in self._compared.with_released_titles().parts for cell in _phase_cells(part)]
+        return [record for part in self._compared.parts for record in user_records(part)]
 
     def windows(self) -> list[dict[str, Any]]:
         """The table of users that the verdict rests on, as one mapping for each cell that has a value.
@@ -116,7 +115,7 @@ class Comparison:
         The keys are those of `users`. `window` and `measure` say exactly when and what was measured; `phase` and
         `metric` only name the most similar metric. A latency is infinite if the request got no answer.
         """
-        return [cell for part in self._compared.with_released_titles().parts for cell in _window_cells(part)]
+        return [cell for part in self._compared.parts for cell in _window_cells(part)]
 
     def to_frame(self) -> pandas.DataFrame:
         """The table of designs, with a row for each side.
@@ -131,13 +130,8 @@ class Comparison:
         return design_frame(design_table(self._compared))
 
     def to_json(self) -> dict[str, Any]:
-        """What `splitbrain compare --json` prints, as plain values."""
-        compared = self._compared
-        if compared.with_released_titles() is not compared:  # its notes have today's titles
-            with UserImports():
-                compared = builder.compare_sides(self._sides, metrics=self._metrics, for_json=True)
-            compared = compared.with_lost(self._compared.lost)
-        return document_of(compared, self._fail_on, self._options)
+        """What `splitbrain compare --json --full` prints, as plain values."""
+        return document_of(self._compared, self._gate)
 
 
 def compare(
@@ -205,18 +199,6 @@ def _side(given: object) -> sides.Runs | str:
             f"a side is {given!r:.60}; pass each as an argument: a result of `run`, a Run, a list of runs, or a name"
         )
     return sides.Runs(runs[0].stored.origin.run, [run.stored for run in runs])
-
-
-def _phase_cells(part: comparison.Comparison) -> Iterator[dict[str, Any]]:
-    for section in user_table(part):
-        place = {"point": part.point, "phase": "=".join(section.phase or ()), "metric": section.metric}
-        place |= {"window": section.when, "measure": section.metric}
-        for row in section.rows:
-            for side, cell in zip(part.sides, row.cells, strict=True):
-                if cell.spread:
-                    values = {"median": cell.spread.median, "low": cell.spread.low, "high": cell.spread.high}
-                    mark = cell.mark and "probably " * cell.is_probable + cell.mark
-                    yield {**place, "users": row.title, "side": side.title, **values, "mark": mark}
 
 
 def _window_cells(part: comparison.Comparison) -> Iterator[dict[str, Any]]:

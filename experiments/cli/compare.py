@@ -57,7 +57,7 @@ FLAGS = {"every": "--all", "labels": "--labels", "pool": "--pool"}  # those that
 @sort_option
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
 @click.option("--labels", is_flag=True, help="Show all metrics by region and operation too.")
-@click.option("--pool", is_flag=True, help="Compare the means over variants and matrix points, instead of each.")
+@click.option("--pool", is_flag=True, help="Compare each side's mean over its variants and matrix points.")
 @click.option(
     "--fail-on",
     type=click.Choice(FAIL_ON),
@@ -86,7 +86,8 @@ def compare(
     A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group, the default), a tag or an
     experiment (its last group). A group alone is split by its variants and its matrix. If an experiment's last group
     has nothing to split, it is compared with the previous one, NAME~1. Groups with the same variants get a table for
-    each. Under scenarios, variants are compared within each scenario, and groups cell by cell.
+    each; otherwise each design is a side. Under scenarios, variants are compared within each scenario, and groups cell
+    by cell.
 
     With the filters of `list`, each design among the matching runs is a side, and the oldest is the baseline. Two sides
     end in a sentence, and more in a table with a row for each.
@@ -121,11 +122,9 @@ def compare(
         metrics=shown["metrics"],
         every=shown["every"],
         labelled=shown["labels"],
-        with_shift=not as_markdown and (full or _wants_json()),
+        with_shift=full and not as_markdown,
         with_identical=full or requested,
         pooled=shown.get("pool", False),
-        brief=not _wants_json(),
-        for_json=is_json_output(),
     ).with_lost(lost)
     comparison = comparison.with_baseline(
         is_chosen=is_baseline_chosen(sides, names, baseline=baseline, filters=filters)
@@ -152,7 +151,7 @@ def compare(
         else:
             print_comparison(out, comparison, gate, full=full, requested=requested)
 
-    document = document_of(comparison, fail_on, options) if _wants_json() else {}
+    document = document_of(comparison, gate) if is_json_output() else {}
     return Answer(document, view, NOT_OK if gate and not gate.ok else OK)
 
 
@@ -161,9 +160,3 @@ def _refuse_unreadable_runs(store: Path) -> None:
     for entry in entries(store):
         if entry.state == "unreadable":
             raise StoreError(entry.problem)
-
-
-def _wants_json() -> bool:
-    """Whether the document is printed. Only it has a row for each metric with labels, and those take time."""
-    context = click.get_current_context(silent=True)
-    return context is None or context.params.get("as_json", True)

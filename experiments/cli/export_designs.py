@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.designs.of_group import table_of_sides
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
 from splitbrain.experiments.compare.sides.named import select_sides
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
+from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.views.designs.order import sorted_table
 
 
@@ -29,8 +30,10 @@ def selected_designs(
     if len(sides) == 1:
         table = table_of_sides(sides, metrics)
     else:
-        comparison = compare_sides(sides, metrics=metrics, with_shift=False, for_json=True)
+        comparison = compare_sides(sides, metrics=metrics, with_shift=False)
         table = design_table(comparison.with_lost(lost), with_outcomes=True)
+        if comparison.unpartnered:
+            lost = [*lost, f"left out, with no partner: {listed(comparison.unpartnered)}"]
     if sort:
         table = sorted_table(table, sort)
     if line := filtered_line(table.rows):

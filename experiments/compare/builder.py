@@ -1,10 +1,12 @@
 """The entry point of comparisons: builds a `Comparison` from sides of runs.
 
-A side is a set of runs. The first side is the baseline, with which each other side is compared. The steps are: measure
-all runs alike and give the sides titles, pair their runs, test the pairs, and add the tables and notes that views show.
+A side is a set of runs. The first side is the baseline, with which each other side is compared. The steps are: keep
+designs apart, measure all runs alike and give the sides titles, pair their runs, test the pairs, and add the tables and
+notes that views show.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -12,7 +14,7 @@ from splitbrain.experiments.compare.answer.clients import client_warnings
 from splitbrain.experiments.compare.answer.gaps import unequal_faults
 from splitbrain.experiments.compare.answer.notes import (
     limits_of,
-    notes_on_means,
+    notes_on_scenarios,
     notes_on_small_machines,
     revision_warnings,
 )
@@ -22,8 +24,8 @@ from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics, shown_metrics
 from splitbrain.experiments.compare.parts import Scope
 from splitbrain.experiments.compare.sides.all_pairs import AllPairs, identical_scenarios, pair_sides
-from splitbrain.experiments.compare.sides.json_titles import released_titles
-from splitbrain.experiments.compare.sides.pairing import ComparableSide, Runs, without_baselines
+from splitbrain.experiments.compare.sides.apart import partnered_designs, with_designs_apart
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, Runs, narrowed, unmatched, without_baselines
 from splitbrain.experiments.compare.sides.parameters import differences
 from splitbrain.experiments.compare.sides.prepared import prepare
 from splitbrain.experiments.compare.sides.scenarios import shown_tables, tables_of_sides
@@ -49,8 +51,6 @@ def compare_sides(
     with_shift: bool = True,
     with_identical: bool = True,
     pooled: bool = False,
-    brief: bool = False,
-    for_json: bool = False,
 ) -> Comparison:
     """Compare every side with the first.
 
@@ -66,46 +66,47 @@ def compare_sides(
         labelled: show those with labels too: of `metrics` if there are any, else of all.
         with_shift: read the histories, for the shift function.
         with_identical: under scenarios, fill `users` also where the sides are identical. It changes no verdict.
-        pooled: judge the mean over the variants and matrix points that the sides share, instead of each.
-        brief: leave out the metrics with labels that a text does not show.
-        for_json: give the sides their released titles, also in all notes.
+        pooled: judge each side's mean over its designs. Otherwise designs are kept apart (`sides/apart.py`).
 
     Raises:
         BadRequest: a side has no run that can be compared, or a metric is in no run.
         StoreError: a history can't be read.
     """
-    measured, release_notes = prepare(sides)
+    replacements = [[side] for side in sides] if pooled else with_designs_apart(sides)
+    measured, release_notes = prepare(list(chain.from_iterable(replacements)))
     scenario_tables = {} if pooled else tables_of_sides(measured)
-    names = name_sides([Runs(side.name, runs) for side, runs in measured])
 
     # A run that was made only to measure the harms of others has now served, and is not compared itself.
     untitled = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
-    differs = differences({side.letter: runs for side, runs in untitled})
-    json_titles = released_titles(untitled, differs)
-    compared = _with_titles(untitled, json_titles.values() if for_json else names.screen_titles)
+    all_pairs = pair_sides(untitled, scenario_tables, pooled=pooled)
 
-    all_pairs = pair_sides(compared, scenario_tables, pooled=pooled)
+    # A design without a partner is left out, so it counts neither in its side's row nor in its title.
+    runs = {side.letter: runs for side, runs in measured} if pooled else partnered_designs(measured, all_pairs)
+    names = name_sides([Runs(side.name, runs[side.letter]) for side, _ in measured])
+    differs = differences({letter: without_baselines(of_side) for letter, of_side in runs.items()})
+    compared = _with_titles(untitled, names.screen_titles)
+    all_pairs = all_pairs._replace(sides=compared)
+
     shown = shown_metrics(all_pairs.runs, metrics, every=every, labelled=labelled)
     scope = Scope(
         titles={side.letter: side.title for side, _ in compared},
         shown=shown,
         judges_users=not metrics,
         with_shift=with_shift,
-        brief=brief,
         voting=shown if every or labelled else judged_metrics(all_pairs.runs),
         named=metrics,
         has_scenarios=bool(scenario_tables),
         identical_points=[] if with_identical else identical_scenarios(all_pairs),
     )
-    comparison = _with_harms(tested_comparison(all_pairs, scope), all_pairs, scope)
+    comparison = _with_harms(replace(tested_comparison(all_pairs, scope), runs=runs), all_pairs, scope)
     of_revisions = revision_warnings(compared)  # it replaces the note that calls the values comparable
     return replace(
         comparison,
         heading=_heading(all_pairs.runs, comparison.harms),
         differs=differs,
         names=names,
-        released_titles=json_titles,
-        runs={side.letter: runs for side, runs in measured},
+        split_baseline=sides[0].name if len(replacements[0]) > 1 else "",
+        unpartnered=tuple(_unpartnered(compared, runs)),
         requested=tuple(shown) if metrics or every or labelled else (),
         notes=_notes(comparison, all_pairs, [] if of_revisions else release_notes),
         warnings=(*of_revisions, *client_warnings(compared, differs)),
@@ -118,12 +119,21 @@ def _with_titles(sides: Sequence[ComparableSide], titles: Iterable[str]) -> list
     return [ComparableSide(replace(side, title=title), runs) for (side, runs), title in zip(sides, titles, strict=True)]
 
 
+def _unpartnered(sides: Sequence[ComparableSide], partnered: Mapping[str, Sequence[StoredRun]]) -> Iterator[str]:
+    for side, runs in sides:
+        yield from (f"{name} of {side.title}" for name in unmatched(runs, partnered[side.letter]))
+
+
 def _with_harms(comparison: Comparison, all_pairs: AllPairs, scope: Scope) -> Comparison:
     """The comparison with each side's harms and, if users are judged, with the tables of harms and the faults."""
-    sides = tuple(replace(side, harms=_harms_of_side(side.letter, comparison.parts)) for side, _ in all_pairs.sides)
+    partnered = []
+    for side, _ in all_pairs.sides:
+        runs = without_baselines(comparison.runs[side.letter])
+        partnered.append(ComparableSide(narrowed(side, runs), runs))
+    sides = tuple(replace(side, harms=_harms_of_side(side.letter, comparison.parts)) for side, _ in partnered)
     if not scope.judges_users:
         return replace(comparison, sides=sides)
-    tables = harm_tables(all_pairs.sides, comparison.parts, all_pairs.scenario_tables, skipped=scope.identical_points)
+    tables = harm_tables(partnered, comparison.parts, all_pairs.scenario_tables, skipped=scope.identical_points)
     faults = tuple(faults_among(metric_names(all_pairs.runs)))
     points = tuple(replace(part, faults=faults) for part in comparison.points)
     return replace(comparison, sides=sides, harms=tuple(tables), faults=faults, points=points)
@@ -161,7 +171,7 @@ def _notes(comparison: Comparison, all_pairs: AllPairs, release_notes: Sequence[
     if not comparison.harms:
         notes += notes_on_small_machines(comparison.sides)
     notes += limits_of(all_pairs.sides, all_pairs.whole, all_pairs.in_shared_cells)
-    notes += notes_on_means(all_pairs.judged_points.values())
+    notes += notes_on_scenarios(all_pairs.judged_points.values())
     return tuple(notes)
 
 

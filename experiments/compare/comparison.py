@@ -8,7 +8,7 @@ that only one side has are left out: seeds 1..6 against 5..10 compares the pairs
 twice as many others, these are used instead: 1..7 against 6..12 compares 1..5 with 8..12, unpaired.
 
 If the sides have several variants or matrix points in common, `points` has a comparison for each. These are displayed
-and judged; the rows of the whole comparison are then of each seed's mean over the points.
+and judged, and the whole comparison has no tests of its own.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -20,7 +20,7 @@ import msgspec
 from splitbrain.experiments.compare.answer.minority import Minority
 from splitbrain.experiments.compare.sides.pairing import Pairs, Side
 from splitbrain.experiments.compare.sides.parameters import Difference
-from splitbrain.experiments.compare.users.user_changes import Certainty, Section, Undecided
+from splitbrain.experiments.compare.users.user_changes import Section, Undecided
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import StoredRun
@@ -96,7 +96,7 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     difference_low: float | None = None
     difference_high: float | None = None
     p: float | None = None  # the p-value of this metric alone
-    p_holm: float | None = None  # after Holm's correction over shown metrics; for cells see `users/certainty.py`
+    p_holm: float | None = None  # after Holm's correction over shown metrics
     least: float = 0.0  # the smallest difference that matters
     least_is: Literal["share", "absolute"] = "share"
     needed: int | None = None  # a rough estimate of the seeds per side that would detect `least`; no screen has it
@@ -108,7 +108,6 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     minority: Minority | None = None  # of a shown metric: the seeds that its mean change rests on, if they are few
     depends_on_leader: bool = False  # whether the region of the first leader explains its noise
     votes: bool = True  # whether it enters the verdict if it is shown; else it only explains
-    window: str = ""  # in `cells`: when; empty for the whole run
 
     @property
     def likely_word(self) -> Word:
@@ -201,9 +200,9 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     sides: tuple[Side, ...]
     differs: tuple[Difference, ...]  # whole
     names: Names | None = None  # whole: the sides' titles, with the settings in which they differ
-    released_titles: dict[str, str] = {}  # whole: by letter, the titles by which scripts know the sides in the JSON
-    runs: Mapping[str, Sequence[StoredRun]] = {}  # whole: by letter, all of each side, also those without a partner
+    runs: Mapping[str, Sequence[StoredRun]] = {}  # whole: by letter, all of each design that has a partner
     matched: Pairs = {}  # part: the runs that have a partner; none if users are not judged
+    split_baseline: str = ""  # whole: the name of the baseline as requested, if each of its designs became a side
     faults: tuple[str, ...] = ()  # by their labels in `metrics`
     heading: str = ""  # whole: `election: simulated, 5 seeds, 15 s`
     what_ran: tuple[str, ...] = ()  # whole: lines on the sides' servers, users, first leaders, keys and timeouts
@@ -219,21 +218,16 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     sort: tuple[str, ...] = ()  # the values of `--sort`, which order the table of designs and nothing else
     is_baseline_chosen: bool = False  # whether the user named a baseline or a tag
 
-    # The tests of checks and metrics.
+    # The tests of checks and metrics (part).
     judged: tuple[JudgedRow, ...]  # the checks and expectations; changed rows first
     metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
-    anomalies: tuple[AnomalyRow, ...] = ()  # part: they vote in place of their metrics, unless the user names metrics
+    anomalies: tuple[AnomalyRow, ...] = ()  # they vote in place of their metrics, unless the user names metrics
     shift: tuple[ShiftRow, ...] = ()
-
-    # Metrics of some users only, such as `availability[region=eu]`, that changed or may have (part). Only programs read
-    # them, and they don't vote. The two lists overlap, and differ in their test.
-    groups: tuple[MetricRow, ...] = ()  # by the test of `by_phase/groups.py`; the largest change first
-    labelled: tuple[MetricRow, ...] = ()  # by the test of all other metrics, at a stricter level
 
     # The tests of what users got (part).
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
-    cells: tuple[MetricRow, ...] = ()  # the cells of the table of users that changed, or may have; the largest first
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
+    sure_changes: tuple[str, ...] = ()  # `better` and `worse`, if some cell of either surely changed so
     outages: dict[str, WorstOutage] = {}  # by the letter of the side
     undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
 
@@ -244,6 +238,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     # What limits the result.
     notes: tuple[str, ...] = ()  # whole
+    unpartnered: tuple[str, ...] = ()  # whole: the designs that are left out, such as `slow of before`
     warnings: tuple[str, ...] = ()  # whole: why the values may describe the clients or the emulator, and not the system
     lost: tuple[str, ...] = ()  # whole: lines on the planned runs that did not finish; not about lost writes
     gaps: dict[str, tuple[str, ...]] = {}  # whole: by letter, why a gate can't pass, each with its remedy
@@ -293,21 +288,6 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         """A copy whose table of designs is sorted by these values of `--sort`."""
         return msgspec.structs.replace(self, sort=tuple(sort))
 
-    def with_released_titles(self) -> Comparison:
-        """A copy whose sides have the titles by which scripts know them in the JSON."""
-
-        def retitled(part: Comparison) -> Comparison:
-            sides = (msgspec.structs.replace(side, title=self.released_titles[side.letter]) for side in part.sides)
-            return msgspec.structs.replace(part, sides=tuple(sides), points=tuple(map(retitled, part.points)))
-
-        titles = tuple(self.released_titles.get(side.letter, side.title) for side in self.sides)
-        if titles == tuple(side.title for side in self.sides):
-            return self
-        survival = self.survival
-        if len(survival) == 1:  # it has a column for each side
-            survival = (survival[0]._replace(designs=titles),)
-        return msgspec.structs.replace(retitled(self), survival=survival)
-
     def title(self, letter: str) -> str:
         """The display name of the side with this letter."""
         return next(side.title or side.name for side in self.sides if side.letter == letter)
@@ -339,18 +319,16 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return not self._words().isdisjoint(CHANGES)
 
     def _words(self) -> set[str]:
-        """The words of all verdicts, voting rows and cells of users, and of sure changes of the cluster's outages."""
+        """The words of all verdicts and voting rows, and of the sure changes for users and of the cluster's outages."""
         words: set[str] = set()
         for part in self.parts:
             words.update(row.word for row in part.judged)
-            words.update(row.word for row in (*part.voting, *part.cells))
-            for section in part.failovers:
-                changes = section.rows[0].changes
-                words.update(change.word for change in changes if change and change.certainty is Certainty.SURE)
+            words.update(row.word for row in part.voting)
+            words.update(part.sure_changes)
         return words
 
     def to_json(self) -> dict[str, Any]:
         """The comparison as plain values, which `compare --json` prints."""
         from splitbrain.experiments.compare.plain_values import plain_values  # it imports this module
 
-        return plain_values(self.with_released_titles())
+        return plain_values(self)

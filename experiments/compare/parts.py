@@ -12,15 +12,22 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.compare.answer.leaders import first_leaders
 from splitbrain.experiments.compare.answer.spared import spared_steps
-from splitbrain.experiments.compare.by_phase.groups import group_rows
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, ShiftRow, Spared
 from splitbrain.experiments.compare.metrics.anomaly_rows import anomaly_rows, with_anomalies
 from splitbrain.experiments.compare.metrics.medians import outage_of
-from splitbrain.experiments.compare.metrics.rows import labelled_rows, metric_rows
+from splitbrain.experiments.compare.metrics.rows import metric_rows
 from splitbrain.experiments.compare.metrics.shift import shift_rows
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.metrics.verdicts import matched_rows
-from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, Pairs, Side, by_letter, is_identical, label
+from splitbrain.experiments.compare.sides.pairing import (
+    BASELINE,
+    Matched,
+    Pairs,
+    Side,
+    by_letter,
+    is_identical,
+    narrowed,
+)
 from splitbrain.experiments.compare.sides.points import WHOLE, Points, baseline_plans, scenario_titles
 from splitbrain.experiments.compare.users.cut_tables import without_whole_runs
 from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
@@ -29,7 +36,6 @@ from splitbrain.experiments.compare.users.user_changes import Undecided
 from splitbrain.experiments.compare.users.user_tests import with_users_tested
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.define.plan.short_names import short_names
-from splitbrain.experiments.measure.metrics.phases import phase_of
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
@@ -47,21 +53,10 @@ class Scope(NamedTuple):
     shown: Sequence[str]  # the names of the metrics to show
     judges_users: bool  # whether the requests of the users are tested; they then replace most metrics in the verdict
     with_shift: bool  # whether the latency is compared at each percentile
-    brief: bool  # whether to leave out the metrics with labels that are not shown
     voting: Sequence[str]  # the metrics of `shown` that enter the verdict even if users are judged
     named: Sequence[str] = ()  # the values of `--metric`
     has_scenarios: bool = False  # whether the points are those of a table of scenarios
     identical_points: Collection[str] = ()  # where the sides' requests are the same, and need not be read
-
-    def needs_row(self, name: str) -> bool:
-        """Whether a metric with labels gets a row.
-
-        The metrics of one function in one phase are too many for that; they appear only in the rows of groups.
-        """
-        if self.brief:
-            return False
-        phase = phase_of(name)
-        return phase is None or phase.function is None
 
 
 class Requests(NamedTuple):
@@ -97,14 +92,8 @@ def untested_parts(sides: Sequence[Side], points: Points, *, judges_users: bool)
 
 
 def _side_with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
-    """A side narrowed to some of its runs."""
-    return replace(
-        side,
-        label=label([run.plan for run in runs]),
-        runs=tuple(run.origin.run for run in runs),
-        seeds=tuple(run.plan.seed for run in runs),
-        harms=_harms(runs),
-    )
+    """A side with only some of its runs, and their harms."""
+    return replace(narrowed(side, runs), harms=_harms(runs))
 
 
 def _harms(runs: Sequence[StoredRun]) -> tuple[Harm, ...]:
@@ -167,13 +156,11 @@ def _with_rows(
         named=scope.named,
         other_tests=verdict_tests,
         titles=titles,
-        is_needed=scope.needs_row,
     )
     metric_tests = sum(row.shown and row.p is not None for row in metrics)
     judged = tuple(matched_rows(family, other_tests=metric_tests))
     anomalies = tuple(anomaly_rows(family, other_tests=verdict_tests + metric_tests)) if scope.judges_users else ()
     shift = shift_rows(family, requests.percentiles) if scope.with_shift else ()
-    groups = group_rows(family, titles) if scope.judges_users and not scope.brief else ()
 
     metrics_by_point: dict[str, list[MetricRow]] = {point: [] for point in points}  # there may be very many
     for row in metrics:
@@ -185,7 +172,6 @@ def _with_rows(
             judged=_with_letters(judged, letters),
             metrics=_with_letters(metrics_by_point[part.point], letters),
             shift=_with_letters(shift, letters),
-            groups=_with_letters(groups, letters),
         )
         of_part = [AnomalyRow(kind, replace(row, of=letters[row.of])) for kind, row in anomalies if row.of in letters]
         yield with_rows, of_part
@@ -208,8 +194,7 @@ def _with_users(part: Comparison, pairs: Pairs, scope: Scope, requests: Requests
     for letter, runs in runs_by_letter.items():
         if outage := outage_of(runs):
             outages[letter] = outage
-    labelled = () if scope.brief else tuple(labelled_rows(pairs))
-    part = replace(part, outages=outages, labelled=labelled, named=tuple(scope.shown))
+    part = replace(part, outages=outages, named=tuple(scope.shown))
 
     tested: Comparison | None
     if part.point in scope.identical_points:  # the sides are identical there, so nothing is left undecided

@@ -10,28 +10,33 @@ from splitbrain.experiments.measure.over_seeds import OverSeeds
 
 
 def plain_values(comparison: Comparison) -> dict[str, Any]:
-    """What `Comparison.to_json` returns, with the titles that the sides have here."""
-    notes = comparison.notes
-    if comparison.points:
-        notes += ("`metrics`, `judged` and `shift` mix several variants; `points` has each",)
+    """What `Comparison.to_json` returns. If it has points, only they have the results of tests."""
     return {
         "identical": comparison.identical,
-        "differs": [{"path": difference.path, **difference.values} for difference in comparison.differs],
-        "metrics": tuple(map(_row_json, comparison.metrics)),
-        "groups": tuple(map(_row_json, comparison.groups)),
-        "labelled": tuple(map(_row_json, comparison.labelled)),
-        "cells": tuple(map(_row_json, comparison.cells)),
-        "outages": {letter: _row_json(outage) for letter, outage in comparison.outages.items()},
-        "verdicts": _verdicts(comparison),
-        "sides": msgspec.to_builtins(comparison.sides),
-        "judged": msgspec.to_builtins(comparison.judged),
-        "shift": tuple(map(_row_json, comparison.shift)),
         "worse": comparison.worse,
-        "notes": notes,
+        "differs": [{"path": difference.path, **difference.values} for difference in comparison.differs],
+        "sides": msgspec.to_builtins(comparison.sides),
+        **({} if comparison.points else _tests(comparison)),
+        "notes": comparison.notes,
         "lost": comparison.lost,
         "warnings": comparison.warnings,
         "faults": comparison.faults,
-        "points": [{"point": part.point, **part.to_json()} for part in comparison.points],
+        "points": list(map(_point, comparison.points)),
+    }
+
+
+def _point(part: Comparison) -> dict[str, Any]:
+    sides = msgspec.to_builtins(part.sides)
+    return {"point": part.point, "identical": part.identical, "worse": part.worse, "sides": sides, **_tests(part)}
+
+
+def _tests(part: Comparison) -> dict[str, Any]:
+    return {
+        "metrics": tuple(map(_row_json, part.shown)),
+        "judged": msgspec.to_builtins(part.judged),
+        "verdicts": _verdicts(part),
+        "outages": {letter: _row_json(outage) for letter, outage in part.outages.items()},
+        "shift": tuple(map(_row_json, part.shift)),
     }
 
 

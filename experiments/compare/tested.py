@@ -1,4 +1,4 @@
-"""Tests a comparison, as a whole and at each of its points, or takes the results from the store's cache."""
+"""Tests a comparison, at each of its points or else as a whole, or takes the results from the store's cache."""
 
 from msgspec.structs import replace
 
@@ -15,44 +15,35 @@ from splitbrain.experiments.results.store import StoredRun
 def tested_comparison(all_pairs: AllPairs, scope: Scope) -> Comparison:
     """The comparison and its points with the results of their tests. Its notes name the unreadable runs."""
     sides = [side for side, _ in all_pairs.sides]
-    # If there are points, the users are judged at each of them, and not once more over all of them. The last two
-    # options describe points, so they don't apply to the whole.
-    scope_of_whole = scope._replace(
-        judges_users=scope.judges_users and not all_pairs.points, has_scenarios=False, identical_points=()
-    )
-    (whole,) = untested_parts(sides, all_pairs.whole_as_point, judges_users=scope_of_whole.judges_users)
-    parts = untested_parts(sides, all_pairs.points, judges_users=scope.judges_users)
+    (whole,) = untested_parts(sides, all_pairs.whole_as_point, judges_users=scope.judges_users and not all_pairs.points)
+    points = untested_parts(sides, all_pairs.points, judges_users=scope.judges_users)
 
     def run_tests() -> Tests:
-        """Read the runs' requests, test the whole comparison and each point, and find what could not be compared."""
+        """Read the runs' requests, test each part, and find what could not be compared."""
         user_tables, notes_on_unreadable_runs = tables_of(_runs_with_judged_users(all_pairs, scope), classified_table)
         requests = Requests(user_tables, percentiles={})
-        (tested_whole,) = tested_parts([whole], all_pairs.whole_as_point, scope_of_whole, requests)
-        tested_points = list(tested_parts(parts, all_pairs.points, scope, requests))
+        parts = list(tested_parts(points or [whole], all_pairs.judged_points, scope, requests))
         gaps = gaps_by_side(
             all_pairs.sides,
             all_pairs.whole,
             all_pairs.judged_points,
-            parts=tested_points or [tested_whole],
+            parts=parts,
             tables=user_tables,
             in_cells=all_pairs.in_shared_cells,
             metrics=() if scope.judges_users else scope.shown,
         )
         if notes_on_unreadable_runs:
             gaps = {letter: (*notes_on_unreadable_runs, *gaps.get(letter, ())) for letter in all_pairs.whole}
-        return Tests(tests_in(tested_whole), tuple(map(tests_in, tested_points)), gaps, tuple(notes_on_unreadable_runs))
+        return Tests(tuple(map(tests_in, parts)), gaps, tuple(notes_on_unreadable_runs))
 
     # The gaps depend on `in_shared_cells`, since a run in a shared cell needs no partner. The cache keeps no ids of
     # runs, so its key has a flag for each run instead.
     are_in_cells = [run.origin.run in all_pairs.in_shared_cells for run in all_pairs.runs]
     pairings = [all_pairs.whole_as_point, all_pairs.points]
     tests = remembered_tests(all_pairs.sides, pairings, options=(scope, are_in_cells), compute=run_tests)
-    return replace(
-        with_tests(whole, tests.whole),
-        points=tuple(map(with_tests, parts, tests.points)),
-        gaps=tests.gaps,
-        notes=tests.unread,
-    )
+    parts = tuple(map(with_tests, points or [whole], tests.parts))
+    tested = replace(whole, points=parts) if points else parts[0]
+    return replace(tested, gaps=tests.gaps, notes=tests.unread)
 
 
 def _runs_with_judged_users(all_pairs: AllPairs, scope: Scope) -> list[StoredRun]:

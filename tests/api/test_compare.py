@@ -47,12 +47,22 @@ def test_runs_lists_and_names_are_sides_alike(runs):
     assert "fast is better" in splitbrain.compare(runs, baseline="slow").verdict
 
 
+def of_all_users(cells, metric, phase):
+    return [cell for cell in cells if (cell["metric"], cell["phase"], cell["users"]) == (metric, phase, "all users")]
+
+
 def test_the_table_of_users_has_the_values_of_the_runs(runs):
     name = "availability[during=crash]"
-    cells = [cell for cell in splitbrain.compare(runs).users() if cell["metric"] == "availability"]
+    cells = of_all_users(splitbrain.compare(runs).users(), "availability", "during=crash")
     assert [(cell["side"], cell["median"]) for cell in cells] == [
         (run.stored.plan.variant, run.metrics[name]) for run in runs.runs
     ]
+
+
+def test_users_marks_a_side_against_the_baseline(tmp_path):
+    cells = splitbrain.compare(splitbrain.run(EXPERIMENT | {"repeat": 3}, store=tmp_path, jobs=1)).users()
+    fast, slow = of_all_users(cells, "latency_p50_ms", "phase=steady")
+    assert (fast["mark"], slow["mark"].removeprefix("probably "), slow["window"]) == ("", "worse", "in steady state")
 
 
 def test_a_late_answer_counts_in_users_but_not_in_windows(tmp_path):
@@ -61,7 +71,7 @@ def test_a_late_answer_counts_in_users_but_not_in_windows(tmp_path):
     runs = splitbrain.run(EXPERIMENT | {"duration": "6s", "chaos": [slow], "workload": workload}, store=tmp_path)
     comparison = splitbrain.compare(runs)
     answered, served = (
-        [cell["median"] for cell in cells if (cell["metric"], cell["phase"]) == ("availability", "during=slow_fsync")]
+        [cell["median"] for cell in of_all_users(cells, "availability", "during=slow_fsync")]
         for cells in (comparison.users(), comparison.windows())
     )
     assert answered == [run.metrics["availability[during=slow_fsync]"] for run in runs.runs]

@@ -139,7 +139,7 @@ class TestGroups:
 
     def test_experiments_are_compared_by_name(self, store: Path) -> None:
         sides = splitbrain("compare", "alpha", "beta", "--json", store=store).document["sides"]
-        assert [side["name"] for side in sides] == ["alpha", "beta"]
+        assert [side["label"] for side in sides] == ["alpha x sim", "alpha y sim", "alpha x ray", "beta sim"]
 
 
 class TestMarks:

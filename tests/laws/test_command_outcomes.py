@@ -16,7 +16,7 @@ from support.laws.harm_truth import time_ms
 import splitbrain
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.query import query
-from splitbrain.experiments.views.periods.steps import table_by_step
+from splitbrain.experiments.views.periods.table import shown_periods
 
 COMMANDS = """
     WITH reports AS (
@@ -122,8 +122,9 @@ def test_each_stated_outcome_and_time_is_in_the_events(seed, tmp_path):
     summaries = {summary.run: summary for _, summary in runs}
     given = query(tmp_path, COMMANDS).rows
     checked = 0
-    for row in table_by_step({"": runs}).rows:
-        (cell,), step = row.cells, row.title.partition(":")[0]
+    for row in shown_periods({"": runs}).rows:
+        (cell,), begin_s = row.cells, re.search(r"[\d.]+", row.title)[0]
+        step = f"at{begin_s}"
         commands = [found for found in given if step == f"at{found[1] / 1e9:g}"]
         outcomes = [statement for statement in cell.statements if statement.aspect in ("done", "undone")]
         after_doubts = [one for one in cell.statements if not one.text.startswith(("not tested", "only in"))]

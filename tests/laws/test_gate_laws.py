@@ -5,6 +5,7 @@ from random import Random
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from support.stores.changed_cells import changed_cells
 from support.stores.made_up_users import compared
 from support.stores.steady_users import steady
 
@@ -77,4 +78,4 @@ def test_other_seeds_are_not_counted_so():
 def test_the_latency_of_a_few_answers_among_failures_is_not_judged():
     during_crash = range(500, 597)
     side = steady(failed=during_crash, waits_ms=dict.fromkeys(range(597, 600), 400))
-    assert not compared([steady(failed=during_crash)], [side]).cells
+    assert not changed_cells(compared([steady(failed=during_crash)], [side]))

@@ -109,7 +109,7 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
             shortest = screen_of(runs).splitlines()
         assert len(lines) - problems <= (29 if height(shortest, 80) <= 29 else 45), screen
     else:
-        table = design_table(compare_sides(by_point(runs), brief=True, with_shift=False))
+        table = design_table(compare_sides(by_point(runs), with_shift=False))
         blocks, whole_runs = design_screen(table).block_lines(80), design_screen(table).table_lines(80)
         assert "\n".join(map(str, blocks)) in screen, screen
         assert screen.endswith("\n".join(map(str, whole_runs)) + "\n"), screen
@@ -133,7 +133,7 @@ def test_a_numeric_setting_has_its_rows_in_the_order_of_its_amounts(designs):
 
 @pytest.mark.parametrize("count", [1, 50])
 def test_a_comparison_counts_the_notes_that_it_leaves_out(designs, count):
-    comparison = compare_sides(by_point(grid_of(designs, [0, 1], "variants", 1)), brief=True, with_shift=False)
+    comparison = compare_sides(by_point(grid_of(designs, [0, 1], "variants", 1)), with_shift=False)
     out = console(io.StringIO())
     print_comparison(out, replace(comparison, notes=tuple(map(str, range(count)))))
     screen = " ".join(out.file.getvalue().split())

@@ -290,7 +290,7 @@ def test_the_screen_markdown_and_junit_have_the_same_statements(tmp_path):
 
 
 def changed(document):
-    return {(cell["design"], cell["scenario"]) for cell in document["scenarios"]["cells"] if "worse" in cell["change"]}
+    return {loss["point"] for outcome in document["outcomes"] for loss in outcome["losses"]}
 
 
 def test_designs_are_compared_within_each_schedule_of_a_matrix(tmp_path):
@@ -306,7 +306,7 @@ def test_two_groups_are_gated_cell_by_cell(group, store, tmp_path):
     before = splitbrain.run(BASE | {"variants": DESIGNS, "scenarios": one_copy}, store=store)
     gated = ("compare", before.group, group.group, "--fail-on", "worse")
     document = command(*gated, "--json", "--junit", str(tmp_path / "gate.xml"), store=store).document
-    assert changed(document) == {("both", "cut")}
+    assert changed(document) == {"both: cut"}
     assert re.search(r"fails \d+ requests, not 0 \(both: cut\)", document["gate"]["reason"])
     assert sum(suite.get("failures") != "0" for suite in ElementTree.parse(tmp_path / "gate.xml").getroot()) == 1
     assert command(*gated, "--markdown", store=store).out.count("| without a fault") == 1
@@ -326,7 +326,7 @@ def test_designs_without_a_shared_place_are_compared_at_their_worst(tmp_path):
     workload = {"register": BASE["workload"]["register"] | {"rate": "10/s"}}
     file = BASE | {"cluster": {}, "workload": workload, "variants": variants, "scenarios": {"cut": cut}}
     document = splitbrain.compare(splitbrain.run(file, store=tmp_path)).to_json()
-    assert changed(document) == {("both", "cut")}
+    assert "cut at the worst place" in changed(document)
 
 
 @pytest.mark.long
@@ -337,5 +337,5 @@ def test_equal_designs_seldom_fail_the_gate(tmp_path):
     for _ in range(20):
         seeds = draw.sample(range(1, 9), 2 * draw.randint(1, 4))
         sides = [Runs(str(half), [run for run in runs if run.plan.seed in seeds[half::2]]) for half in (0, 1)]
-        alarms += gate_of(compare_sides(sides, with_shift=False, brief=True), "worse").outcome == "failed"
+        alarms += gate_of(compare_sides(sides, with_shift=False), "worse").outcome == "failed"
     assert alarms <= 1

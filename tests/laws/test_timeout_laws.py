@@ -60,7 +60,7 @@ def changed_conclusions(seed, store):
             Runs(name, [stored[summary.run] for _, summary in place.runs])
             for name, place in (("before", one), ("after", other))
         ]
-        gate = gate_of(compare_sides(sides, with_shift=False, brief=True), "change")
+        gate = gate_of(compare_sides(sides, with_shift=False), "change")
         if gate.outcome == "failed" and not has_cliff(groups, row, one.name, sorted(ms["clients"] for ms in both_ms)):
             said = [DesignCells(place.runs).under_faults(place.runs).text for place in (one, other)]
             yield row, one.name, gate.reason, both_ms, said

@@ -22,7 +22,7 @@ The findings
 
 The verdict
     outcome.py          the verdict on each side, as data (possible_losses.py: the losses that no test confirms)
-    verdict.py          the verdict in words (doubts.py: its last line; scenario_cells.py: for the JSON)
+    verdict.py          the verdict in words (doubts.py: its last line)
     sentences.py        the sentence on a side (main_findings.py: which findings it states; clauses.py: each in words)
     fabrics.py          the sentence on sides that differ only in their fabric
     gate.py             pass or fail (gaps.py: what keeps a gate from passing; more_seeds.py: its advice)

@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.answer.main_findings import worth_a_clause
 from splitbrain.experiments.compare.answer.more_seeds import Options, advised_seeds, command_for_more_seeds
 from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdicts_of
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
+from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.lists import listed
 
 FAIL_ON = ("worse", "change", "undecided")
@@ -47,7 +48,14 @@ def gate_of(comparison: Comparison, fail_on: str, options: Options | None = None
     Args:
         fail_on: one of FAIL_ON. "undecided" judges as "worse" does, and is ok only with a pass.
         options: the user's other options, which the command for more seeds repeats.
+
+    Raises: BadRequest if the baseline has several designs that the other sides don't share.
     """
+    if baseline := comparison.split_baseline:
+        raise BadRequest(
+            f"the baseline {baseline} has several designs that the other runs don't match, and a gate needs one; "
+            "run both sides with the same variants and matrix, name one design as the baseline, or add --pool"
+        )
     lacks_evidence = any(verdict.lacks_evidence for verdict in verdicts_of(comparison))
     gate = _decided(comparison, fail_on, options or Options())
     return gate._replace(fails_if_undecided=lacks_evidence or fail_on == "undecided")

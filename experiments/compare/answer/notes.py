@@ -3,9 +3,10 @@
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, Side, by_point, unmatched
+from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, Side, unmatched
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.programs import is_real_time
+from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.text.plurals import counted
@@ -58,14 +59,16 @@ def notes_on_small_machines(sides: Iterable[Side]) -> Iterator[str]:
             yield f"{side.title}: the machine was too small for {side.too_small} of {counted(len(side.runs), 'run')}"
 
 
-def notes_on_means(parts: Iterable[Mapping[str, Matched]]) -> Iterator[str]:
-    """A note if a side's value for a seed is a mean over several variants or matrix points."""
-    point_counts: set[int] = set()
+def notes_on_scenarios(parts: Iterable[Mapping[str, Matched]]) -> Iterator[str]:
+    """A note if a design's value for a seed is a mean over scenarios or places, which the other side does not share."""
+    counts: set[int] = set()
     for matched in parts:
         for pair in matched.values():
-            point_counts.update((len(by_point(pair.a)), len(by_point(pair.b))))
-    for count in sorted(point_counts - {0, 1}):
-        yield f"a seed's values are means over {count} variants or points of a matrix; each may change differently"
+            for runs in (pair.a, pair.b):
+                scenarios = filter(None, (scenario_of(run.plan) for run in runs))
+                counts.add(len({scenario.selector for scenario in scenarios}))
+    for count in sorted(counts - {0, 1}):
+        yield f"a seed's values are means over {count} scenarios or places; each may change differently"
 
 
 def _differ_in_times(runs: Sequence[StoredRun], *, by_scenario: bool) -> bool:

@@ -1,11 +1,10 @@
-"""The verdict of a comparison as all views print it, and its keys in the JSON."""
+"""The verdict of a comparison as all views print it, and its records for the JSON."""
 
 from typing import Any
 
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.answer.fabrics import fabric_sentences
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
-from splitbrain.experiments.compare.answer.scenario_cells import cell_records
 from splitbrain.experiments.compare.answer.sentences import sentence, sentences
 from splitbrain.experiments.compare.comparison import Comparison
 
@@ -53,12 +52,3 @@ def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:
     """The verdict on each side as plain values, with its sentence under `text`."""
     on_fabrics = " ".join(fabric_sentences(comparison))
     return [{**verdict.to_json(), "text": on_fabrics or sentence(verdict)} for verdict in verdicts_of(comparison)]
-
-
-def in_words(comparison: Comparison) -> dict[str, Any]:
-    """The keys of the JSON that hold verdicts: `result`, `outcomes`, and the cells of scenarios with their `change`."""
-    comparison = comparison.with_released_titles()
-    keys: dict[str, Any] = {"result": result(comparison), "outcomes": outcome_records(comparison)}
-    if comparison.survival:
-        keys["scenarios"] = {"cells": list(cell_records(comparison))}
-    return keys

@@ -23,7 +23,7 @@ def compare_designs(runs: Sequence[StoredRun], metrics: Sequence[str] = ()) -> C
         BadRequest: there are too few or too many designs, one has no complete run, or no run has one of `metrics`.
         StoreError: a run can't be read.
     """
-    comparison = compare_sides(designs_of(runs), metrics=metrics, with_shift=False, with_identical=False, brief=True)
+    comparison = compare_sides(designs_of(runs), metrics=metrics, with_shift=False, with_identical=False)
     return comparison.with_lost(lost_runs(runs))
 
 

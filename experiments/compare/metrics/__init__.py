@@ -16,6 +16,7 @@ Metrics
     classification.py  whether a change is better, worse or neither
     unconfirmed.py     large changes that too few seeds leave unconfirmed
     unanswered.py      latencies that look better because fewer operations were answered
+    of_users.py        the metrics of each group of users, for the public API
     shift.py           the change at each percentile of the latency
 
 Checks and anomalies

@@ -18,6 +18,7 @@ Pairing
     pairing.py       the types of a side, and the partners of its runs in the baseline
     all_pairs.py     pairs every side with the baseline, as a whole and at each point
     points.py        splits a pair by variant and matrix point
+    apart.py         makes a side of each design, where a side's designs would be mixed
     scenarios.py     pairs the places of scenarios
 
 Naming
@@ -26,6 +27,5 @@ Naming
     settings.py      the settings in which designs differ, with short titles
     title_parts.py   the label and the settings that a side's title has
     titles.py        distinct titles for sides, from those parts and the names that the user gave
-    json_titles.py   the titles in the older keys of the JSON
     history.py       what changed between two groups of one experiment
 """

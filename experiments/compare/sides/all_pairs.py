@@ -58,14 +58,12 @@ def pair_sides(sides: Sequence[ComparableSide], scenario_tables: Mapping[str, Su
 def _shared_points(
     baseline: Sequence[StoredRun], whole: Pairs, *, has_scenarios: bool
 ) -> dict[str, dict[str, Matched]]:
-    """Point -> letter -> its runs. Without scenarios, it is empty unless some side shares several points."""
+    """Point -> letter -> its runs. Without scenarios, it is empty unless there are several points."""
     points: dict[str, dict[str, Matched]] = {}
     for letter, pair in whole.items():
         for point, pair_at_point in split_by_point(baseline, pair).items():
             points.setdefault(point, {})[letter] = pair_at_point
-    pair_count = sum(len(pairs) for pairs in points.values())
-    some_side_has_several_points = pair_count > len(whole)
-    return points if has_scenarios or some_side_has_several_points else {}
+    return points if has_scenarios or len(points) > 1 else {}
 
 
 def identical_scenarios(all_pairs: AllPairs) -> list[str]:

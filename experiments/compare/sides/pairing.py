@@ -95,6 +95,16 @@ def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
     return [_ready(letter, given) for letter, given in zip(LETTERS, sides, strict=False)]
 
 
+def narrowed(side: Side, runs: Sequence[StoredRun]) -> Side:
+    """The description of a side that has only some of its runs."""
+    return msgspec.structs.replace(
+        side,
+        label=label([run.plan for run in runs]),
+        runs=tuple(run.origin.run for run in runs),
+        seeds=tuple(run.plan.seed for run in runs),
+    )
+
+
 def refuse_unfinished(runs: Sequence[StoredRun], name: str | None = None) -> None:
     """Raise BadRequest if runs that make only one side are of a group that lacks others, which may be the second.
 

@@ -30,5 +30,5 @@ The tests
     certainty.py      whether it is sure, probable or possible (noise.py: the chance that noise made it)
     machine_lag.py    counts only the changes that are there with and without the lag of a busy machine
     new_harms.py      a kind of harm that only one side has (one_sided_cells.py: the certainty of such a cell)
-    sections.py       arranges the cells for display (crowds.py: who shares a row; cell_metrics.py: for the JSON)
+    sections.py       arranges the cells for display (crowds.py: who shares a row)
 """

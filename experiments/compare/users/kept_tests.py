@@ -28,9 +28,7 @@ class PartTests(msgspec.Struct, frozen=True, kw_only=True):
     metrics: tuple[MetricRow, ...]
     anomalies: tuple[tuple[AnomalyKind, MetricRow], ...]
     shift: tuple[ShiftRow, ...]
-    groups: tuple[MetricRow, ...]
-    labelled: tuple[MetricRow, ...]
-    cells: tuple[MetricRow, ...]
+    sure_changes: tuple[str, ...]
     outages: dict[str, WorstOutage]
     named: tuple[str, ...]
     due_to_lag: tuple[UnknownChange, ...]
@@ -42,8 +40,7 @@ class PartTests(msgspec.Struct, frozen=True, kw_only=True):
 class Tests(msgspec.Struct, frozen=True):
     """All of a comparison that takes statistics, or the runs' requests."""
 
-    whole: PartTests
-    points: tuple[PartTests, ...]
+    parts: tuple[PartTests, ...]
     gaps: dict[str, tuple[str, ...]]  # as in `Comparison`
     unread: tuple[str, ...]  # notes on the runs whose requests can't be read
 

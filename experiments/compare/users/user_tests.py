@@ -4,9 +4,8 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.comparison import Comparison, MetricRow, UnknownChange
+from splitbrain.experiments.compare.comparison import Comparison, UnknownChange
 from splitbrain.experiments.compare.sides.pairing import Matched, by_letter
-from splitbrain.experiments.compare.users.cell_metrics import cell_rows
 from splitbrain.experiments.compare.users.cells import Cells
 from splitbrain.experiments.compare.users.cut_tables import cut_to_equal_faults
 from splitbrain.experiments.compare.users.faults import has_unequal_times
@@ -16,7 +15,7 @@ from splitbrain.experiments.compare.users.measures import FAILOVER
 from splitbrain.experiments.compare.users.sections import sections_of
 from splitbrain.experiments.compare.users.side_tests import changes_of_side
 from splitbrain.experiments.compare.users.stored_tables import tables_without_lag
-from splitbrain.experiments.compare.users.user_changes import Section, Undecided
+from splitbrain.experiments.compare.users.user_changes import Certainty, Section, Undecided
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.store import StoredRun
 
@@ -44,7 +43,7 @@ def with_users_tested(
     best_tables = with_shared_limits(sides.values(), as_read | corrected) if corrected else None
 
     sections: list[Section] = []
-    rows: list[MetricRow] = []
+    sure_changes: set[str] = set()
     undecided: dict[str, Undecided] = {}
     due_to_lag: list[UnknownChange] = []
     for batch in _batches(matched):
@@ -55,14 +54,14 @@ def with_users_tested(
             tested = pair.for_performance()
             measured, undecided[letter] = changes_of_side(cells, tested, pairs=pairs, is_table=is_table)
             changes[letter] = unexplained_changes(measured, cells, tested)
+            sure_changes |= {change.word for change in changes[letter].values() if change.certainty is Certainty.SURE}
             if without_lag:
                 due_to_lag += unknown_changes(letter, tested, measured=measured, counted=changes[letter])
         sections += sections_of(cells, changes, matched)
-        rows += cell_rows(cells, changes, batch)
 
     return replace(
         part,
-        cells=tuple(rows),
+        sure_changes=tuple(sorted(sure_changes)),
         undecided=undecided,
         due_to_lag=tuple(dict.fromkeys(due_to_lag)),
         users=tuple(section for section in sections if section.measure is not FAILOVER),

@@ -16,11 +16,10 @@ Terms
 
 The data
     block.py         blocks, groups, columns and entries
-    builder.py       makes the block of a row or of all the places of a failure, for people or for the JSON
+    builder.py       makes the block of a row or of all the places of a failure
     failures.py      the groups for failed and refused requests, and the time without answers
     answers.py       those for latencies, stale reads and throughput
     cluster.py       those for losses, doubles, checks, the leader and the worst seed
-    usual.py         those of the JSON for the latency and the throughput without a fault
     by_users.py      splits a group where users fare differently
     user_sets.py     which users share a column
 

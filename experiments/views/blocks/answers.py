@@ -83,15 +83,6 @@ def _has_lag(design: Design, users: Collection[UserGroup]) -> bool:
     return is_open_in_period or any(run.impact.is_lagging(users) for run in design.runs)
 
 
-def percentile_groups(designs: Sequence[Design]) -> Iterator[Group]:
-    """For the JSON: the p50 and the p99 of all clients."""
-    clients, _ = clients_and_deliveries(users_of(designs))
-    if clients and any(map(_is_slower, designs)):
-        for percent in (50, 99):
-            column = column_of(designs, clients, partial(_percentile_entry, percent))
-            yield Group(f"latency_p{percent}_ms", f"p{percent}", (column,))
-
-
 def _is_slower(design: Design) -> bool:
     """Whether a latency rose, or some answers were slow or waited out an outage."""
     cells = filter(None, (design.cell, design.cell.after_heal))

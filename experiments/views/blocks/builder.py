@@ -11,7 +11,6 @@ from splitbrain.experiments.views.blocks import answers, cluster, failures
 from splitbrain.experiments.views.blocks.block import BLANK, Block, Entry, Group, Remark, single_column, text_column
 from splitbrain.experiments.views.blocks.by_users import Design
 from splitbrain.experiments.views.blocks.cluster import BlockCell
-from splitbrain.experiments.views.blocks.usual import usual_groups
 from splitbrain.experiments.views.periods.commands import OUTCOMES
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable
 
@@ -27,11 +26,11 @@ class _Designs(NamedTuple):
 
 
 def block_of(row: HarmRow, table: HarmTable) -> Block:
-    """The block that people see. It has no columns if words such as `no harm` say all about every design."""
+    """The block of a row. It has no columns if words such as `no harm` say all about every design."""
     designs, cells = _designs_of(row), _block_cells(row, table)
     groups = [
         *_grave_groups(cells, row, table),
-        *failures.failed_groups(designs.failures, is_split=True),
+        *failures.failed_groups(designs.failures),
         *failures.outage_groups(designs.failures),
         *(answers.mean_rate_groups(designs.answers) if row.is_usual else answers.rate_groups(designs.answers)),
         *answers.p50_groups(designs.answers),
@@ -78,34 +77,6 @@ def _is_at_own_place(row: HarmRow, design: int) -> bool:
     design_cell = row.cells[design].design_cell
     plans = [plan for plan, _ in design_cell.runs] if design_cell else []
     return any(plan.scenario and plan.scenario.place in row.places for plan in plans)
-
-
-def released_block(row: HarmRow, table: HarmTable) -> Block:
-    """A block with the columns that scripts know. Only those of outages and stale reads are split by users.
-
-    Under a scenario, all of them cover the time from the first fault to the end.
-    """
-    designs, cells = _designs_of(row).failures, _block_cells(row, table)
-    groups = [
-        *(usual_groups(table.runs) if row.is_usual else ()),
-        *_grave_groups(cells, row, table),
-        *cluster.lost_later_groups(cells),
-        *failures.failed_groups(designs, is_split=False),
-        *failures.outage_groups(designs),
-        *(() if row.is_usual else answers.lowest_rate_groups(designs)),
-        *answers.slowest_groups(designs),
-        *answers.stale_groups(designs),
-        *cluster.leader_groups(designs),
-        *cluster.worst_run_groups(cells, designs),
-    ]
-    if not row.is_usual:
-        groups += [*answers.mean_rate_groups(designs), *answers.percentile_groups(designs)]
-    has_entries = []
-    for index, cell in enumerate(row.cells):
-        entries = [column.entries[index] for group in groups for column in group.columns]
-        is_marked = any(entry.style for entry in entries)  # as a loss is, or `not checked`
-        has_entries.append(_is_harmed(cell) or is_marked or (row.is_usual and any(entry.number for entry in entries)))
-    return _block(row, table, groups, has_entries)
 
 
 def _designs_of(row: HarmRow) -> _Designs:

@@ -40,7 +40,7 @@ AS_USUAL = Entry("as usual")
 
 
 class BlockCell(NamedTuple):
-    """The checks and losses of a design under a scenario or a step, beside those that it has without faults."""
+    """The checks and losses of a design under a scenario, beside those that it has without faults."""
 
     design_cell: DesignCell | None  # None if it did not run there, and in a period
     usual: DesignCell | None = None  # None in the row without faults
@@ -75,46 +75,8 @@ def loss_groups(cells: Sequence[BlockCell], all_cells: Sequence[BlockCell]) -> I
         yield single_column(title, title, entries)
 
 
-def lost_later_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
-    """A group for each kind of item that some design acknowledged under this step, and lost later."""
-    losses_by_design = [cell.design_cell.lost_later if cell.design_cell else {} for cell in cells]
-    examples = {item: lost.harm for losses in losses_by_design for item, lost in losses.items()}
-    for item, example in examples.items():
-        entries = []
-        for cell, losses in zip(cells, losses_by_design, strict=True):
-            if lost := losses.get(item):
-                entries.append(cell.of_runs(_loss_entry(lost.harm), lost.runs))
-            else:
-                entries.append(_without_lost_later(example, cell))
-        yield single_column(f"{item}s lost later", f"{item}s acknowledged here, and lost later", entries)
-
-
 def _loss_entry(loss: Harm) -> Entry:
     return count_entry(loss.count, is_bound=loss.is_lower_bound)._replace(style="bad")
-
-
-def _without_lost_later(example: Harm, cell: BlockCell) -> Entry:
-    """The entry of a design that is not known to have lost an item that it acknowledged in this row.
-
-    It is 0 only if the design's runs show all their losses, and in which row each was acknowledged.
-    """
-    if cell.design_cell is None or cell.shows_nothing:
-        return BLANK
-    impacts = [run_cell.impact for run_cell in cell.design_cell.run_cells]
-    if any(identity(harm) == identity(example) for impact in impacts for harm in impact.usual_harms):
-        return AS_USUAL
-    harms = (harm for impact in impacts for harm in impact.harms)
-    losses = [harm for harm in harms if harm.kind == "lost" and harm.item == example.item and not harm.is_overwritten]
-    if any(loss.is_unknown or _has_items_without_row(loss) for loss in losses):
-        return UNKNOWN
-    if any(loss.is_lower_bound for loss in losses):
-        return NONE_FOUND
-    return _without_loss(example, cell)
-
-
-def _has_items_without_row(loss: Harm) -> bool:
-    """Whether it is unknown for some of the lost items in which row they were acknowledged."""
-    return sum(items for _, items in loss.acknowledged_by_row) < loss.count
 
 
 def _examples(cells: Sequence[BlockCell], *kinds: Kind) -> list[Harm]:

@@ -1,4 +1,4 @@
-"""The blocks of many designs: one for each period or scenario, and in the JSON one for each step."""
+"""The blocks of many designs: one for each period or scenario."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import groupby
@@ -11,9 +11,8 @@ from splitbrain.experiments.results.store.derived import remembered_of_summaries
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.results.survival.fault_variants import as_scenario
 from splitbrain.experiments.views.blocks.block import Block, Remark
-from splitbrain.experiments.views.blocks.builder import block_of, released_block, worst_place_block
+from splitbrain.experiments.views.blocks.builder import block_of, worst_place_block
 from splitbrain.experiments.views.overview.heads import first_leaders
-from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.table import HarmRow, HarmTable
@@ -24,7 +23,7 @@ MOST_BLOCKS = 12  # with more rows of scenarios than this, all the places of a f
 
 
 class DesignHarms(NamedTuple):
-    """The table of periods, steps or scenarios of some rows of the table of designs."""
+    """The table of periods or scenarios of some rows of the table of designs."""
 
     rows: Sequence[DesignRow]
     corner: str  # above their names, which are the designs of `table`
@@ -44,16 +43,6 @@ def remembered_blocks(table: DesignTable, name: str, kind: Any, count: Callable[
 
 
 def harms_by_period(table: DesignTable) -> list[DesignHarms]:
-    return _design_harms(table, lambda designs: shown_periods(designs, with_measures=True))
-
-
-def harms_by_step(table: DesignTable) -> list[DesignHarms]:
-    return _design_harms(table, table_by_step)
-
-
-def _design_harms(
-    table: DesignTable, of_schedules: Callable[[Mapping[str, Sequence[Run]]], HarmTable]
-) -> list[DesignHarms]:
     """Usually one. Rows share one if they have the same point, and all or none have scenarios."""
     corner, names = table.short_names
     indexes_by_table: dict[tuple[str, bool], list[int]] = {}
@@ -63,7 +52,8 @@ def _design_harms(
     for (_, has_failures), indexes in indexes_by_table.items():
         rows = [table.rows[index] for index in indexes]
         designs = {names[index]: table.rows[index].case_runs for index in indexes}
-        all_harms.append(DesignHarms(rows, corner, _of_scenarios(designs) if has_failures else of_schedules(designs)))
+        harms = _of_scenarios(designs) if has_failures else shown_periods(designs, with_measures=True)
+        all_harms.append(DesignHarms(rows, corner, harms))
     return all_harms
 
 
@@ -73,11 +63,6 @@ def _of_scenarios(designs: Mapping[str, Sequence[Run]]) -> HarmTable:
     for design, runs in designs.items():
         with_scenarios[design] = [Run(plan if plan.scenario else as_scenario(plan), summary) for plan, summary in runs]
     return harm_table(table_of(with_scenarios), with_measures=True)
-
-
-def released_blocks(harms: DesignHarms) -> list[Block]:
-    """A block with the columns that scripts know for each row of the table."""
-    return _completed([released_block(row, harms.table) for row in _rows_with_blocks(harms.table)], harms)
 
 
 def shown_blocks(harms: DesignHarms) -> list[Block]:

@@ -14,6 +14,5 @@ cells.py       all that a cell says of its users, also under a scenario
 phrases.py     what they got
 details.py     causes, the worst run, exits of real servers and lag (commands.py: an operator's commands)
 at_the_end.py  the checks and losses (final_state.py: what else the last reads found)
-steps.py       the rows of the JSON's blocks, one for each step
 lines.py       the layout for a terminal
 """

@@ -18,7 +18,6 @@ COMPOSED_TITLES = {
     r".+s (lost|overwritten|doubled)": (r"\1",),
     r".+s that (some servers lack|came back)": (r"\1",),
     r"their (wait|delay)": ("their wait",),
-    r".+s (acknowledged here, and )?lost later": ("lost later",),
     r"([\w.]+)/([\w./]+)": (r"\1", r"\2"),  # the settings whose values name the rows
     r"not tested or not done": ("not tested", "not done"),
 }

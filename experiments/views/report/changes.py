@@ -9,7 +9,6 @@ from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.answer.outcome import Outcome, verdicts_of
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow, ShiftRow
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.text.amounts import PRECISE, time_text
@@ -123,14 +122,14 @@ def _changes(comparison: Comparison) -> Markup:
     footnotes = dict.fromkeys(wording.footnote(part, of) for part, of in comparison.tables)
     parts += map(note, footnotes)
     parts += [note(f"Note: {text}") for text in comparison.notes]
-    if others := {row.name for row in _others(comparison)}:
+    if others := {row.name for part in comparison.parts for row in _others(part)}:
         tables = _headed(comparison, lambda part, of: _metrics(part, _others(part), of, _plans(comparison)))
         parts.append(folded(f"All other metrics ({len(others)})", tables))
     return h("div", parts)
 
 
 def _others(comparison: Comparison) -> list[MetricRow]:
-    return [row for row in comparison.metrics if not row.shown and not MetricName.parse(row.name).labels]
+    return [row for row in comparison.metrics if not row.shown]
 
 
 def _plans(comparison: Comparison) -> list[Plan]:

@@ -9,6 +9,7 @@ from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.of_group import designs_of
 from splitbrain.experiments.compare.designs.table import has_design_table
+from splitbrain.experiments.compare.sides.apart import with_distinct_names
 from splitbrain.experiments.compare.sides.pairing import MOST_SIDES, NewestRuns, Runs, by_point
 from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan import point_name
@@ -64,6 +65,7 @@ class PageOptions(NamedTuple):
 def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]:
     """A side for each design. If no run is lost, a resumed sweep has repeated each unfinished one."""
     current = runs if lost else [run for run in runs if run.state == "complete"] or runs
+    current = with_distinct_names(current)
     designs = designs_of(current)
     return designs if len(designs) > 1 else by_point(current)
 
@@ -125,7 +127,7 @@ def compared(sides: Sequence[Runs], options: PageOptions, *, with_shift: bool) -
     if len(whole) < 2:
         return None, notes
     comparison = compare_sides(
-        whole[:MOST_SIDES], metrics=options.metrics, with_shift=with_shift, with_identical=with_shift, brief=True
+        whole[:MOST_SIDES], metrics=options.metrics, with_shift=with_shift, with_identical=with_shift
     )
     comparison = comparison.with_lost(options.lost).with_baseline(is_chosen=options.is_baseline_chosen)
     return comparison.with_sort(options.sort), notes
@@ -142,7 +144,7 @@ def columns_of(sides: Sequence[Runs], comparison: Comparison | None) -> list[Run
     columns = []
     for side, title in zip(sides, titles, strict=True):
         points: dict[str, list[StoredRun]] = {}
-        for _, runs in by_point(side.runs):
+        for _, runs in by_point(with_distinct_names(side.runs)):
             points.setdefault(point_name(without_seed_axis(runs[0].plan)), []).extend(runs)
         short = short_names(without_seed_axis(runs[0].plan) for runs in points.values())
         for name, runs in points.items():

@@ -1,11 +1,9 @@
 """The limits in a block's layout and entries, with a case on each side of each."""
 
 import pytest
-from msgspec.structs import replace
-from support.stores.made_harms import EVERYONE, grave, result, run, users
+from support.stores.made_harms import run
 
 from splitbrain.experiments.results.harms.cells.design_cell import whole
-from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.views.blocks.arranged import arranged
 from splitbrain.experiments.views.blocks.bands import bands_of, column_widths
@@ -20,10 +18,9 @@ from splitbrain.experiments.views.blocks.block import (
     results_group,
     single_column,
 )
-from splitbrain.experiments.views.blocks.cluster import BlockCell, _without_lost_later
+from splitbrain.experiments.views.blocks.cluster import BlockCell
 from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.blocks.user_sets import named_user_sets
-from splitbrain.experiments.views.blocks.usual import usual_groups
 
 
 def column(title, *texts):
@@ -32,11 +29,6 @@ def column(title, *texts):
 
 def block(designs, *groups, **more):
     return Block("title", tuple(designs), groups, words=("",) * len(designs), **more)
-
-
-def with_usual_waits(waits_ms):
-    plan, summary = run()
-    return Run(plan, replace(summary, impact=replace(summary.impact, usual_waits_ms=waits_ms)))
 
 
 def texts(group):
@@ -110,31 +102,6 @@ def test_users_get_at_most_six_columns(regions, has_columns):
     assert (named_user_sets(everyone, lambda *_: False) is not None) == has_columns
 
 
-@pytest.mark.parametrize(("acknowledged", "text"), [(2, "unknown"), (3, "none found")])
-def test_a_loss_of_which_some_items_have_no_row_may_be_of_any(acknowledged, text):
-    loss = grave("lost", item="write", count=3, is_lower_bound=True, acknowledged_by_row=((0, acknowledged),))
-    assert _without_lost_later(loss, BlockCell(result(loss))).text == text
-
-
 def test_an_entry_counts_its_runs_only_if_some_lack_the_harm():
     cell = BlockCell(whole([run(), run(), run()]))
     assert [cell.of_runs(Entry("7"), count).text for count in range(4)] == ["7", "7 in 1/3 runs", "7 in 2/3 runs", "7"]
-
-
-@pytest.mark.parametrize(("in_eu_ms", "numbers"), [(14, [14]), (15, [10, 15])])
-def test_usual_latencies_share_a_column_while_they_are_close_and_sort_by_the_highest(in_eu_ms, numbers):
-    waits_ms = tuple((group, in_eu_ms if group in users("eu") else 10) for group in EVERYONE)
-    (group,) = usual_groups([[with_usual_waits(waits_ms)]])
-    assert sorted(column.entries[0].number for column in group.columns) == numbers
-
-
-def test_a_column_of_close_latencies_has_the_highest():
-    waits_ms = tuple(zip(EVERYONE, (11, 14, 10, 12, 13, 12), strict=True))
-    (group,) = usual_groups([[with_usual_waits(waits_ms)]])
-    assert [column.entries[0].number for column in group.columns] == [14]
-
-
-@pytest.mark.parametrize(("idle_runs", "text"), [(1, "under 2 ms"), (2, "2 ms")])
-def test_a_usual_latency_is_mostly_lag_if_it_is_in_half_of_the_runs(idle_runs, text):
-    (group,) = usual_groups([[run(lagging_users=EVERYONE), *(run() for _ in range(idle_runs))]])
-    assert texts(group) == {"": [text]}

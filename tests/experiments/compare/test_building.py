@@ -1,15 +1,11 @@
 """What `compare_sides` makes of its options, and what it puts around the tests: heading, harms, notes and JSON."""
 
 import pytest
-from msgspec.structs import replace
-from support.stores.compared_runs import PLAN, stored
+from support.stores.compared_runs import stored
 from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.parts import Scope
-from splitbrain.experiments.compare.sides.json_titles import released_titles
-from splitbrain.experiments.compare.sides.pairing import ready
-from splitbrain.experiments.compare.sides.parameters import differences
+from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.views.designs.document import document_of
 
@@ -30,10 +26,6 @@ def impact(*harms):
 
 def variants():
     return runs(variant="x") + runs(variant="y")
-
-
-def with_setting(**settings):
-    return replace(PLAN.system, settings=PLAN.system.settings | settings)
 
 
 @pytest.mark.parametrize(
@@ -78,31 +70,16 @@ def test_a_small_machine_gets_a_note_only_without_a_table_of_harms():
     assert note not in compared(runs(impact=impact()), runs(too_small=True, impact=impact())).notes
 
 
-def test_points_know_the_faults_and_only_pooled_sides_have_a_note_on_means():
+def test_points_know_the_faults_and_pooled_sides_have_none():
     apart, pooled = compared(variants(), variants()), compared(variants(), variants(), pooled=True)
     assert [(part.point, part.faults) for part in apart.points] == [("x", ("crash",)), ("y", ("crash",))]
     assert (apart.notes, pooled.points) == ((), ())
-    assert "means over 2 variants" in pooled.notes[-1]
 
 
 def test_a_comparison_is_identical_only_if_every_side_is():
     for digest, is_identical in ("same", True), ("other", False):
         sides = [Runs(name, runs([1], digest=text)) for name, text in (("x", "same"), ("y", "same"), ("z", digest))]
         assert compare_sides(sides, with_shift=False).identical is is_identical
-
-
-@pytest.mark.parametrize(
-    ("name", "is_brief", "has_row"),
-    [
-        ("availability[region=eu]", False, True),
-        ("availability[region=eu]", True, False),
-        ("availability[during=crash]", False, True),
-        ("availability[op=read,during=crash]", False, False),
-    ],
-)
-def test_a_labelled_metric_has_a_row_unless_brief_or_of_a_function_in_a_phase(name, is_brief, has_row):
-    scope = Scope(titles={}, shown=(), judges_users=True, with_shift=False, brief=is_brief, voting=())
-    assert scope.needs_row(name) is has_row
 
 
 def test_the_json_has_the_verdicts_of_checks_by_letter_and_spreads_by_name():
@@ -115,41 +92,28 @@ def test_the_json_has_the_verdicts_of_checks_by_letter_and_spreads_by_name():
     assert (row["spread_a"]["median"], values["worse"], values["notes"]) == (20, True, ())
 
 
-def test_the_json_of_points_warns_that_its_own_rows_mix_them():
+def test_the_json_of_points_has_tests_only_there():
     values = compared(variants(), variants()).to_json()
-    assert [point["point"] for point in values["points"]] == ["x", "y"]
-    assert "mix several variants" in values["notes"][-1]
-
-
-def test_the_document_has_the_released_titles_and_a_gate_only_if_asked():
-    comparison = replace(compared(runs(), runs()), released_titles={"a": "before", "b": "after"})
-    document = document_of(comparison)
-    assert ([side["title"] for side in document["sides"]], document["gate"]) == (["before", "after"], None)
-    assert document_of(comparison, "worse")["gate"] is not None
-
-
-def json_titles(*named_runs):
-    sides = ready([Runs(*side) for side in named_runs])
-    return list(released_titles(sides, differences({side.letter: runs for side, runs in sides})).values())
+    tests = {"metrics", "judged", "verdicts", "outages", "shift"}
+    assert [(point["point"], tests <= point.keys()) for point in values["points"]] == [("x", True), ("y", True)]
+    assert tests.isdisjoint(values)
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "titles"),
+    ("options", "names"),
     [
-        ({"variant": "x"}, {"variant": "y", "experiment": "other"}, ["x", "y"]),
-        ({}, {"variant": "y", "experiment": "other", "fabric": "ray"}, ["made-up", "other"]),
-        ({}, {"fabric": "ray"}, ["sim", "ray"]),
-        ({}, {"system": with_setting(pre_vote=True)}, ["pre_vote=false", "pre_vote=true"]),
-        ({}, {"system": with_setting(pre_vote=True, batch=3)}, ["@1", "@2"]),
-        ({}, {"seeds": [3, 4]}, ["seeds 1..2", "seeds 3..4"]),
-        ({}, {}, ["@1", "@2"]),
-        ({}, {"experiment": "e" * 32}, ["made-up", "e" * 32]),
-        ({}, {"experiment": "e" * 33, "fabric": "ray"}, ["sim", "ray"]),
+        ({}, {P50}),
+        ({"every": True}, {P50, "latency_mean_ms"}),
+        ({"labelled": True}, {P50, "latency_mean_ms", f"{P50}[op=read]"}),
     ],
 )
-def test_a_side_named_by_id_is_titled_by_the_first_difference_that_fits(old, new, titles):
-    assert json_titles(("@1", runs(**old)), ("@2", runs(**new))) == titles
+def test_the_json_has_only_the_shown_metrics(options, names):
+    old, new = ([stored(metrics={P50: 1, "latency_mean_ms": 5, f"{P50}[op=read]": 1})] for _ in "ab")
+    assert {row["name"] for row in compared(old, new, **options).to_json()["metrics"]} == names
 
 
-def test_a_chosen_name_is_kept_and_equal_ones_get_the_number_of_their_side():
-    assert json_titles(("x", runs()), ("y", runs(fabric="ray")), ("x", runs())) == ["x (1)", "y", "x (3)"]
+def test_the_document_has_the_titles_of_the_screen_and_a_gate_only_if_asked():
+    comparison = compare_sides([Runs("@1", runs(variant="x")), Runs("@2", runs(variant="y"))], with_shift=False)
+    document = document_of(comparison)
+    assert ([side["title"] for side in document["sides"]], document["gate"]) == (["x", "y"], None)
+    assert document_of(comparison, gate_of(comparison, "worse"))["gate"] is not None

@@ -9,7 +9,7 @@ import splitbrain
 from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
-from splitbrain.experiments.compare.answer.verdict import in_words
+from splitbrain.experiments.compare.answer.verdict import outcome_records, result
 from splitbrain.experiments.views.terminal.comparison_junit import junit
 
 KILL = {"places": "servers", "chaos": [{"at": "$start", "for": "$length", "kill": {"nodes": "$place"}}]}
@@ -80,7 +80,7 @@ def test_skipping_the_users_of_identical_cells_changes_no_output(table):
     sides = [table(other={"places": "cluster", "cluster": {"fsync": fsync}}) for fsync in ("1ms", "30ms")]
     read, skipped = (compare_sides(sides, with_identical=one) for one in (True, False))
     assert [bool(part.users) for part in (*read.points, *skipped.points)] == [True, True, False, True]
-    for output in (type(read).to_json, in_words, junit, lambda one: gate_of(one, "worse")):
+    for output in (type(read).to_json, result, outcome_records, junit, lambda one: gate_of(one, "worse")):
         assert output(read) == output(skipped)
 
 

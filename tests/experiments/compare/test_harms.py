@@ -6,6 +6,7 @@ from io import StringIO
 import numpy as np
 import pytest
 from rich.console import Console
+from support.stores.changed_cells import changed_cells
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, by_point, compare_sides
@@ -34,7 +35,7 @@ def runs(tmp_path):
 
 def compared(sides):
     """Also checks what holds for every comparison: its verdict has the table's figures, and the gate its words."""
-    comparison = compare_sides(sides, with_shift=False, brief=True)
+    comparison = compare_sides(sides, with_shift=False)
     tables = [table for _, table in shown_tables(comparison)]
     rows = [row for table in tables for row in table.all_rows]
     shown = " ".join(text for row in rows for text in (row.title, *(cell.text for cell in row.cells)))
@@ -124,7 +125,7 @@ def test_the_first_election_counts_unless_it_is_in_the_warm_up(runs):
     assert compared(by_point(runs(variants=ELECTIONS)))[1].outcome == "failed"
     comparison, gate = compared(by_point(runs(variants=ELECTIONS, warm_up="3s")))
     assert gate.outcome != "failed"
-    assert not comparison.cells
+    assert not changed_cells(comparison)
 
 
 def test_a_difference_from_where_the_first_leader_fell_says_so(runs):
@@ -159,7 +160,7 @@ def test_two_groups_show_only_the_designs_and_failures_that_differ(runs):
 def test_the_table_of_twelve_sides_fits_one_screen(runs):
     file = {"cluster": {"nodes": 1}, "duration": "2s", "chaos": [{"at": "1s", "for": "500ms", "kill": {"nodes": "n1"}}]}
     sides = by_point(runs(**file, matrix={"cluster.fsync": [f"{2**power}ms" for power in range(12)]}))
-    out = screen(compare_sides(sides, with_shift=False, brief=True))
+    out = screen(compare_sides(sides, with_shift=False))
     lines, table = out.splitlines(), out.partition("whole runs\n")[2]
     assert len(table.splitlines()) <= 40, out
     assert [line.split()[0] for line in table.splitlines()[1:13]] == [f"{2**power}ms" for power in range(12)], out

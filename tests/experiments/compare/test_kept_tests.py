@@ -54,7 +54,7 @@ def is_computed(runs, options, *, title="new", point="", is_paired=True, is_swap
 
     def compute():
         computed.append(True)
-        return kept_tests.Tests(kept_tests.tests_in(compared("latency_p50_ms", [1], [2])), (), {}, unread)
+        return kept_tests.Tests((kept_tests.tests_in(compared("latency_p50_ms", [1], [2])),), {}, unread)
 
     sides = [
         ComparableSide(Side(letter=letter, name="", label="", runs=(), seeds=(), title=title), [run])

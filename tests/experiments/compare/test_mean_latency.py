@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
+from support.stores.changed_cells import changed_cells
 from support.stores.made_up_users import compared
 from support.stores.steady_users import CRASH, READERS, steady
 
@@ -52,7 +53,7 @@ def test_requests_that_a_fault_delays_are_left_out(requests):
 
 def test_a_fault_that_lasts_the_whole_run_leaves_no_time_for_it():
     faults = [CRASH._replace(span=steady().span)]
-    assert not compared([steady(faults=faults)] * 5, stalling(405, faults=faults)).cells
+    assert not changed_cells(compared([steady(faults=faults)] * 5, stalling(405, faults=faults)))
 
 
 def test_more_answers_though_late_ones_are_no_loss_and_fewer_are_no_gain():

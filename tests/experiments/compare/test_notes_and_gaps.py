@@ -6,7 +6,7 @@ from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare.answer.doubts import DUE_TO_LAG
 from splitbrain.experiments.compare.answer.gaps import late_machine, lost_clients, missing_checks
-from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_means, notes_on_small_machines
+from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_small_machines
 from splitbrain.experiments.compare.comparison import JudgedRow
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, Side
 from splitbrain.experiments.results.judge.judge import CLIENTS
@@ -64,12 +64,6 @@ def test_a_note_counts_the_runs_on_too_small_a_machine():
     old, new = (side.side for side in sides_of([stored()], [stored(), stored(), stored()]))
     found = notes_on_small_machines([old, replace(new, too_small=2)])
     assert list(found) == ["new: the machine was too small for 2 of 3 runs"]
-
-
-def test_a_note_counts_the_variants_of_a_mean_if_there_are_several():
-    variants = [stored(variant=name) for name in "xyz"]
-    parts = [{"b": Matched(variants[:1], variants, True, 0)}, {"b": Matched(variants[:2], [], True, 0)}]
-    assert [note.split()[6] for note in notes_on_means(parts)] == ["2", "3"]
 
 
 @pytest.mark.parametrize(

@@ -266,7 +266,7 @@ class TestCommand:
         assert {row["pairs"] for row in document["metrics"]} == {4}
 
     def test_the_picture_has_the_percentiles_of_the_histories(self, store: Path) -> None:
-        document = splitbrain("compare", "@last-group", "--json", store=store).document
+        document = splitbrain("compare", "@last-group", "--full", "--json", store=store).document
         points = {row["per_mille"]: row for row in document["shift"]}
         assert {100, 500, 900, 990} <= points.keys()
         (median,) = [row for row in document["metrics"] if row["name"] == "latency_p50_ms"]
@@ -284,13 +284,13 @@ class TestCommand:
         assert {row["name"]: row["word"] for row in document["metrics"]}["latency_p50_ms"] == "better"
 
     def test_a_tag_is_a_baseline_for_runs_of_the_same_experiment(self, store: Path, tmp_path: Path) -> None:
-        """The tagged runs of another experiment are no baseline; those of this one are all of its variants."""
+        """The tagged runs of another experiment are no baseline; of this one, the variant with a partner is."""
         copy = tmp_path / "runs"
         shutil.copytree(store, copy)
         other = write(tmp_path, SLOWER.replace("name: cost", "name: other"), name="other.yaml")
         assert splitbrain("run", write(tmp_path, SLOWER), "--variant", "after", store=copy).code == 0
         document = splitbrain("compare", "@last-group", "--baseline", "main", "--json", store=copy).document
-        assert [(side["name"], len(side["runs"])) for side in document["sides"]] == [("main", 8), ("@last-group", 4)]
+        assert [(side["name"], len(side["runs"])) for side in document["sides"]] == [("main", 4), ("@last-group", 4)]
         assert splitbrain("run", other, "--variant", "after", store=copy).code == 0
         refused = splitbrain("compare", "@last-group", "--baseline", "main", store=copy)
         assert (refused.code, "no run to hold these against" in refused.err) == (2, True)

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from support.stores.changed_cells import changed_cells
 
 import splitbrain
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
@@ -114,8 +115,8 @@ scenarios: common
 """,
         scenario="link-cut",
     )
-    cells = (cell for part in comparison.parts for cell in part.cells)
-    assert any(cell.name.startswith("wait_p50_ms") and cell.looks == "better" for cell in cells)
+    changes = {(cell.measure, cell.word, cell.certainty.name) for cell in changed_cells(comparison)}
+    assert ("wait_p50_ms", "better", "PROBABLE") in changes
     assert verdicts_of(comparison)[0].outcome == "worse"
 
 

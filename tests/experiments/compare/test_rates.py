@@ -154,14 +154,14 @@ def test_a_constant_metric_never_changes(name: str) -> None:
         )
         for letter, side in zip("ab", SHAPES[name][:2], strict=True)
     )
-    (row,) = compare_sides([a, b], every=True).metrics
+    (row,) = compare_sides([a, b], every=True, pooled=True).metrics
     assert (row.word, row.difference, row.p) == ("no detectable change", 0, 1)
 
 
 @pytest.mark.parametrize("seeds", [(1, 1), (1, 2)])
 def test_one_seed_has_no_noise_estimate_however_many_runs_it_has(seeds: tuple[int, int]) -> None:
     shape = Shape(runs(seeds[:1], range(6)), runs(seeds[1:], range(6)), 1)
-    (row,) = compare_sides(made_up(shape, ["normal"], changed=True), every=True).metrics
+    (row,) = compare_sides(made_up(shape, ["normal"], changed=True), every=True, pooled=True).metrics
     assert (row.word, row.low, row.p, row.pairs, row.runs_a) == (
         "no noise estimate",
         None,
@@ -176,5 +176,5 @@ def test_each_place_has_the_same_weight_however_many_of_its_runs_are_missing() -
         [stored(metrics={"made_up": 4.0 ** one["matrix"]["size"]}, **one) for one in side]
         for side in SHAPES["missing runs with other seeds"][:2]
     )
-    (row,) = compare_sides([Runs("a", a), Runs("b", b)], every=True).metrics
+    (row,) = compare_sides([Runs("a", a), Runs("b", b)], every=True, pooled=True).metrics
     assert (row.a, row.b) == pytest.approx((16, 16))

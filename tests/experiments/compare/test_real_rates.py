@@ -11,11 +11,11 @@ from statistics import fmean
 import msgspec
 import pytest
 from support.command import write
+from support.stores.changed_cells import changed_cells
 from support.stores.compare_pool import slim
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides, tested
 from splitbrain.experiments.compare.answer.gate import gate_of
-from splitbrain.experiments.compare.comparison import CHANGES
 from splitbrain.experiments.compare.metrics.estimate import ALPHA
 from splitbrain.experiments.compare.metrics.shown_metrics import COMPARED
 from splitbrain.experiments.compare.users.stored_tables import classified_table
@@ -136,8 +136,8 @@ def test_equal_sides_seldom_differ_in_a_group_of_users(tmp_path: Path) -> None:
             chosen = luck.sample(range(1, SEEDS + 1), 2 * seeds)
             a = Runs("x", [runs["x", seed] for seed in chosen[:seeds]])
             b = Runs("y", [runs["y", seed] for seed in (chosen[:seeds] if paired else chosen[seeds:])])
-            comparison = compare_sides([a, b], with_shift=False, brief=True)
-            is_named = any(row.looks or row.word in CHANGES for row in comparison.cells)
+            comparison = compare_sides([a, b], with_shift=False)
+            is_named = any(cell.certainty.name != "POSSIBLE" for cell in changed_cells(comparison))
             in_groups, in_any = in_groups + is_named, in_any + (is_named or comparison.changed)
         print(f"{seeds} seeds, {paired=}: groups {in_groups / COMPARISONS:.1%}, any {in_any / COMPARISONS:.1%}")
         assert in_any / COMPARISONS <= MOST

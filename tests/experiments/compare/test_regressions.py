@@ -6,6 +6,7 @@ from random import Random
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from support.stores.changed_cells import changed_cells
 from support.stores.made_up_users import S, compared, table
 
 import splitbrain
@@ -62,7 +63,7 @@ def run(tmp_path):
 
 
 def compare(old, new):
-    return compare_sides([Runs("old", old), Runs("new", new)], with_shift=False, brief=True)
+    return compare_sides([Runs("old", old), Runs("new", new)], with_shift=False)
 
 
 def losses(old, new):
@@ -141,5 +142,5 @@ def test_a_run_is_too_short_exactly_if_it_misses_some_of_the_fault(begin_s, end_
 def test_always_being_slow_does_not_make_an_answer_timely(delay_ns, is_late):
     fast = table(0, hits=0)
     delayed = {group: rows._replace(ended_ns=rows.ended_ns + delay_ns) for group, rows in fast.requests.items()}
-    cells = compared([fast], [replace(fast, requests=delayed)]).cells
-    assert any(row.name.startswith("served_share") and row.b == 0 for row in cells) == is_late
+    cells = changed_cells(compared([fast], [replace(fast, requests=delayed)]))
+    assert any(cell.measure == "served_share" and cell.b == 0 for cell in cells) == is_late

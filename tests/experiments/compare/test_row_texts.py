@@ -104,9 +104,9 @@ def test_the_footnote_is_of_the_tested_metric_with_the_most_seeds(fields, basis)
     assert f"rest on {basis}" in words.footnote(comparison_of(fewer, replace(ROW, **fields), untested), "b")
 
 
-def test_hidden_metrics_are_counted_without_those_with_labels_or_of_other_sides():
+def test_hidden_metrics_are_counted_without_those_of_other_sides():
     hidden = replace(ROW, shown=False, word=OPEN)
-    rows = (ROW, hidden, replace(hidden, name="uptime[region=eu]"), replace(hidden, of="c"), hidden)
+    rows = (ROW, hidden, replace(hidden, of="c"), hidden)
     assert words.hidden(comparison_of(*rows), "b") == "2 more metrics with --all"
 
 
@@ -146,14 +146,12 @@ def test_only_the_voting_rows_of_the_points_decide(fields, is_worse, is_changed)
     assert (whole.worse, whole.changed) == (is_worse, is_changed)
 
 
-def test_the_json_has_released_titles_named_spreads_and_the_verdicts_of_checks():
+def test_the_json_has_named_spreads_and_the_verdicts_of_checks():
     check = JudgedRow(name="safe", kind="check", of="b", a=True, b=False, word="worse", counts_a={}, counts_b={})
     document = comparison_of(
         replace(ROW, spread_a=OverSeeds(16, 15, 19, 5, 5)),
         judged=(check, replace(check, name="x < 1", kind="expect")),
-        released_titles={"a": "first", "b": "second"},
     ).to_json()
-    assert [side["title"] for side in document["sides"]] == ["first", "second"]
     assert document["metrics"][0]["spread_a"]["high"] == 19
     assert document["verdicts"] == {"safe": {"a": True, "b": False}}
 

@@ -6,7 +6,6 @@ from support.stores.compared_runs import stored
 from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.compare import Runs, compare_sides
-from splitbrain.experiments.compare.answer.scenario_cells import cell_records
 from splitbrain.experiments.compare.harm_tables import harm_tables
 from splitbrain.experiments.compare.sides.all_pairs import identical_scenarios, pair_sides
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, match
@@ -95,16 +94,11 @@ def test_the_worst_places_are_a_point_if_either_has_no_partner(old_worst, new_wo
         assert [run.plan.scenario.place for run in (*pairs["b"].a, *pairs["b"].b)] == [old_worst, new_worst]
 
 
-def test_only_the_cell_that_changed_has_a_direction():
+def test_only_the_point_that_changed_is_worse():
     old = design(verdicts={"linearizable": True})
     new = [under("kill", verdicts={"linearizable": False}), under("cut", verdicts={"linearizable": True})]
-    records = cell_records(compare_sides(sides_of(old, new), with_shift=False))
-    assert {(record["side"], record["scenario"]): record["change"] for record in records} == {
-        ("old", "kill"): "",
-        ("new", "kill"): "worse",
-        ("old", "cut"): "",
-        ("new", "cut"): "",
-    }
+    points = compare_sides(sides_of(old, new), with_shift=False).to_json()["points"]
+    assert {point["point"]: point["worse"] for point in points} == {"kill": True, "cut": False}
 
 
 @pytest.mark.parametrize(
@@ -167,3 +161,8 @@ def test_single_designs_keep_their_table_of_harms_if_all_points_are_skipped():
     parts = compare_sides(sides_of(old, new), with_shift=False).parts
     sides, survival = prepared(old, new)
     assert [table.points for table in harm_tables(sides, parts, survival, skipped=["kill", "cut"])] == [("kill", "cut")]
+
+
+def test_a_mean_over_scenarios_that_the_other_side_lacks_has_a_note():
+    comparison = compare_sides(sides_of(design(), [stored()]), with_shift=False)
+    assert "a seed's values are means over 2 scenarios or places; each may change differently" in comparison.notes

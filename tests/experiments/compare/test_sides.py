@@ -177,11 +177,10 @@ class TestMatching:
             "left out of a and b: 1 run with no partner of their seed and variant",
         ]
 
-    def test_variants_are_averaged_if_the_sides_share_none(self) -> None:
+    def test_pooled_variants_are_averaged_even_if_the_sides_share_none(self) -> None:
         a = [stored(metrics={"latency_p99_ms": value}, variant=name) for name, value in (("x", 2.0), ("y", 8.0))]
-        comparison = compare_sides([Runs("a", a), Runs("b", [stored(metrics={"latency_p99_ms": 4.0}, variant="z")])])
-        assert comparison.metrics[0].ratio == pytest.approx(1)
-        assert any("means over 2 variants" in note for note in comparison.notes)
+        b = [stored(metrics={"latency_p99_ms": 4.0}, variant="z")]
+        assert compare_sides([Runs("a", a), Runs("b", b)], pooled=True).metrics[0].ratio == pytest.approx(1)
 
     def test_a_split_by_one_axis_pairs_by_the_others(self) -> None:
         runs = [stored(variant=name, matrix={"rate": rate}) for name in "xy" for rate in (1, 2)]

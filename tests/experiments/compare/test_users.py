@@ -1,5 +1,6 @@
 """The laws of the verdict on users, and its error rates."""
 
+from collections import Counter
 from dataclasses import replace
 from io import StringIO
 from random import Random
@@ -8,12 +9,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from rich.console import Console
+from support.stores.changed_cells import changed_cells
 from support.stores.made_up_users import Harm, compared, table
 
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import result
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.report.users_view import users_compared
@@ -45,10 +47,8 @@ def test_swapped_sides_give_the_mirrored_verdict(a, b, seeds, fabric):
     a, b = tables(*a, seeds=seeds), tables(*b, seeds=seeds, step="kill")
     there, back = compared(a, b, fabric=fabric), compared(b, a, fabric=fabric)
     mirror = {"better": "worse", "worse": "better"}
-    assert {(row.name, row.window, row.a, row.b, row.word, row.looks) for row in there.cells} == {
-        (row.name, row.window, row.b, row.a, mirror.get(row.word, row.word), mirror.get(row.looks))
-        for row in back.cells
-    }
+    mirrored = {cell._replace(a=cell.b, b=cell.a, word=mirror[cell.word]) for cell in changed_cells(back)}
+    assert set(changed_cells(there)) == mirrored
     (forward,), (backward,) = verdicts_of(there), verdicts_of(back)
     assert [loss.values for loss in forward.losses] == [gain.values[::-1] for gain in backward.gains]
     assert [gain.values for gain in forward.gains] == [loss.values[::-1] for loss in backward.losses]
@@ -70,9 +70,7 @@ def test_a_late_answer_is_better_than_none():
 def test_names_and_order_change_nothing(a, b, seeds):
     def facts(order, **names):
         comparison = compared(*(tables(*side, seeds=seeds, **names)[::order] for side in (a, b)))
-        return sorted(
-            (MetricName.parse(row.name).metric, row.a, row.b, row.looks or row.word) for row in comparison.cells
-        )
+        return Counter(cell._replace(window="", users="") for cell in changed_cells(comparison))
 
     assert facts(1) == facts(-1, regions=("z", "a"), step="drain")
 
@@ -84,8 +82,10 @@ def test_a_large_change_for_any_group_in_any_window_is_in_the_verdict(harm, firs
     comparison = compared(a, b)
     assert fails(comparison)
     assert f"r{harm.region}" in result(comparison)
-    worse = [MetricName.parse(row.name) for row in comparison.cells if row.word == "worse"]
-    assert (f"r{harm.region}", harm.function) in {(name.get("region"), name.get("op")) for name in worse}
+    sure = [cell for cell in changed_cells(comparison) if cell.certainty is Certainty.SURE]
+    # Only the harmed function has rows of stale reads, so those are titled by their region alone.
+    users = f"users in r{harm.region}" if harm.kind == "stale" else f"{harm.function}s from r{harm.region}"
+    assert users in {cell.users for cell in sure if cell.word == "worse"}
 
 
 def test_eight_seeds_find_waits_that_are_three_tenths_longer():
@@ -98,7 +98,7 @@ def test_eight_seeds_find_waits_that_are_three_tenths_longer():
 
 def test_every_view_says_who_lost_when_and_how_much():
     comparison = compared(tables(0), tables(0, [Harm("slow", 1, "write", 3)]))
-    (row,) = (row for row in comparison.cells if row.window == "after crash (15 to 20 s)")
+    (row,) = (row for row in changed_cells(comparison) if row.window == "after crash (15 to 20 s)")
     assert row.b == pytest.approx(2 * row.a)
     assert f"writes from r1 in 75 ms, not 38 ms, {row.window}" in result(comparison)  # of the answered ones
     out = Console(file=StringIO(), width=120)
@@ -145,13 +145,13 @@ def test_the_page_of_a_trade_off_marks_both_groups():
 
 def test_different_faults_at_one_time_share_a_window():
     comparison = compared([table(0, hits=0, step="kill")], [table(0, hits=1)])
-    assert "during crash/kill (5 to 10 s)" in {row.window for row in comparison.cells}
+    assert "during crash/kill (5 to 10 s)" in {row.window for row in changed_cells(comparison)}
 
 
 def test_a_side_without_faults_is_cut_like_one_whose_times_vary():
     calm = [replace(one, faults=()) for one in tables(0, seeds=3, hits=0)]
     comparison = compared(calm, [table(seed, hits=1, delay_s=seed) for seed in range(3)])
-    assert "during crash" in {row.window for row in comparison.cells}
+    assert "during crash" in {row.window for row in changed_cells(comparison)}
 
 
 @pytest.mark.long

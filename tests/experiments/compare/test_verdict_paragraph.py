@@ -8,7 +8,7 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.doubts import ONE_SEED
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.outcome import SideVerdict
-from splitbrain.experiments.compare.answer.verdict import in_words, result, verdict_sentences
+from splitbrain.experiments.compare.answer.verdict import outcome_records, result, verdict_sentences
 from splitbrain.experiments.compare.comparison import UnknownChange
 from splitbrain.experiments.compare.users.user_changes import Certainty
 
@@ -92,11 +92,9 @@ def test_the_result_is_one_paragraph():
     assert result(compared(P50, [100], [101])).endswith(f"differ. O{ONE_SEED[1:]}.")
 
 
-def test_the_json_has_each_outcome_with_its_sentence_under_the_released_titles():
+def test_the_json_has_each_outcome_with_its_sentence():
     comparison = medians(old=[100, 101, 102], slow=[300, 302, 307], fast=[10, 10.1, 10.2])
-    keys = in_words(replace(comparison, released_titles={"a": "x", "b": "y", "c": "z"}))
-    assert list(keys) == ["result", "outcomes"]
-    worse, better = keys["outcomes"]
-    assert (worse["side"], worse["outcome"], better["side"], better["outcome"]) == ("y", "worse", "z", "better")
-    assert worse["text"].startswith("y is worse than x: ")
-    assert keys["result"].startswith(f"{worse['text']} {better['text']}")
+    worse, better = outcome_records(comparison)
+    assert (worse["side"], worse["outcome"], better["side"], better["outcome"]) == ("slow", "worse", "fast", "better")
+    assert worse["text"].startswith("slow is worse than old: ")
+    assert result(comparison).startswith(f"{worse['text']} {better['text']}")

@@ -7,7 +7,6 @@ from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.cells.statements import grave_statements
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Exit
-from splitbrain.experiments.views.blocks.usual import usual_groups
 from splitbrain.experiments.views.periods.at_the_end import checks_row
 from splitbrain.experiments.views.periods.details import exits_in
 
@@ -56,11 +55,6 @@ def test_a_median_is_a_lower_bound_if_it_rests_on_one(bound, expected):
 def test_exits():
     runs = [run(exits=(Exit(server="n1", status=1, count=size, at_ms=1, fault="kill"),)) for size in SIZES]
     assert [statement.text for statement in exits_in(whole(runs))] == ["n1 exits 5 times"]
-
-
-def test_the_usual_latency_and_throughput():
-    runs = [run(wait_ms=size, usual_throughputs_ops_s={"register": 10 * size}) for size in SIZES]
-    assert [group.columns[0].entries[0].text for group in usual_groups([runs])] == ["5 ms", "50/s"]
 
 
 def test_lost_records_are_left_out_only_if_they_repeat_the_lost_messages_of_every_run():

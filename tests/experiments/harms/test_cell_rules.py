@@ -6,10 +6,8 @@ import pytest
 from support.stores.made_harms import run
 
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
-from splitbrain.experiments.results.harms.cells.step_titles import _where_in_force
 from splitbrain.experiments.results.harms.runs import Run, calm_runs
 from splitbrain.experiments.results.store.harms import InjectedStep, LateTime, StepRow
-from splitbrain.experiments.views.periods.steps import _with_earlier
 from splitbrain.experiments.views.scenarios.row_strips import _common_length_ns, _Times
 from splitbrain.experiments.views.strips.marks import _height_mark
 from splitbrain.experiments.views.tables.lag_words import _when
@@ -27,19 +25,6 @@ def test_the_machine_was_late_from_the_first_to_the_last_time_of_any_run():
 def test_a_step_that_only_a_later_run_has_stands_at_its_time():
     matches = matched_rows([run(rows=steps(a=1_000, c=9_000)), run(rows=steps(a=1_000, b=5_000, c=9_000))])
     assert [(list(match), match[1].names) for match in matches] == [([0, 1], ("a",)), ([1], ("b",)), ([0, 1], ("c",))]
-
-
-@pytest.mark.parametrize(("in_force", "still"), [("ab", "a and b"), ("abc", "c and 2 earlier")])
-def test_a_heading_names_the_latest_of_many_faults_in_force(in_force, still):
-    assert _with_earlier("kill", list(in_force)) == f"kill (still: {still})"
-
-
-@pytest.mark.parametrize(
-    ("designs", "healed", "text"),
-    [({0}, set(), ""), ({0}, {0}, "in some runs"), ({0}, {1}, "in one design"), ({0, 2}, {1}, "in 2 designs")],
-)
-def test_a_fault_that_is_in_force_only_somewhere_says_where(designs, healed, text):
-    assert _where_in_force(designs, healed) == text
 
 
 def test_a_mark_is_the_lowest_bar_as_high_as_its_share():

@@ -1,8 +1,6 @@
 """The laws of periods for many designs, and for scenarios. Each takes a seed and a folder for runs."""
 
-import re
 from collections import Counter
-from itertools import pairwise
 
 from support.laws.experiment import require
 from support.laws.period_entries import Times, unshown, untrue_entries
@@ -10,8 +8,7 @@ from support.laws.period_files import draw_many_designs, draw_scenarios
 from support.laws.period_phrases import Cell
 from support.laws.period_scenarios import ScenarioCell, cells_of
 from support.laws.period_screen import Block, Column, blocks_on, captions_in
-from support.laws.period_sql import LOAD, joined
-from support.laws.periods import WIDE, command, is_true_title, sums_in_history, tables, truth_of, untrue_gaps
+from support.laws.periods import WIDE, command, is_true_title, tables, truth_of, untrue_gaps
 from support.laws.stored_files import stored_runs
 
 from splitbrain.experiments.results.harms.runs import Run
@@ -27,15 +24,16 @@ def _in_period(cells):
     return Times(cells, cells, [])
 
 
-def _released(document):
+def _in_json(document):
     """Yields each block of the JSON, with the numbers of each design."""
     for block in document["table"]["blocks"]:
         rows = {row["title"]: row for row in block["rows"]}
         columns = []
         for index, column in enumerate(block["columns"]):
-            texts = {design: row["texts"][index] for design, row in rows.items()}
+            texts = {design: row["texts"][index] for design, row in rows.items() if not row["words"]}
             columns.append(Column(column["title"], column["head"], texts))
-        yield Block(block["title"], columns, {}), {design: row["values"] for design, row in rows.items()}
+        words = {design: row["words"] for design, row in rows.items() if row["words"]}
+        yield Block(block["title"], columns, words), {design: row["values"] for design, row in rows.items()}
 
 
 def _rows_by_time(truths, times):
@@ -47,7 +45,7 @@ def _rows_by_time(truths, times):
 
 
 def _untrue_periods(blocks, truths, judged):
-    """Yields the differences between the blocks of a screen and SQL."""
+    """Yields the differences between some blocks and SQL. `blocks` has each with its numbers, if it is of the JSON."""
     runs = [truth for of_design in truths.values() for truth in of_design]
     if not any(truth.groups for truth in runs):  # without requests, a period has nothing to say
         return
@@ -55,69 +53,20 @@ def _untrue_periods(blocks, truths, judged):
         judged["files whose runs have different periods"] += 1
         return
     # The others are of steps that were never injected.
-    by_time = {block.title.split(": ")[0]: block for block in blocks if block.title[0].isdigit()}
+    by_time = {block.title.split(": ")[0]: (block, values) for block, values in blocks if block.title[0].isdigit()}
     rows = _rows_by_time(runs, by_time.keys())
     if rows is None:
         yield f"the periods are {list(next(tables(runs[0])))}, not {list(by_time)}"
         return
     for time, (all_steps, spans) in rows[runs[0]].items():
         times = {design: _in_period([Cell(truth, spans) for truth in own]) for design, own in truths.items()}
-        block = by_time.get(time) or Block(f"{time}: healed", [], dict.fromkeys(truths, "all as usual"))
+        left_out = Block(f"{time}: healed", [], dict.fromkeys(truths, "all as usual"))
+        block, values = by_time.get(time, (left_out, None))
         if not is_true_title(block.title.split(": ", 1)[1], all_steps):
             yield f"{time} has {all_steps}, not `{block.title}`"
-        yield from untrue_entries(block, times, judged)
+        yield from untrue_entries(block, times, judged, values)
         yield from unshown(block, times)
         judged.update(blocks=time in by_time, repeated=len(spans) > 1, overlapping=" + " in block.title)
-
-
-def _sharing(beginnings):
-    """The same, but steps that repeat go by all their names if they ever begin together."""
-    times = Counter(name for _, names in beginnings for name in names)
-    repeating = {names for _, names in beginnings if min(map(times.get, names)) > 1}
-    shared = {}
-    for names in repeating:
-        merged = names.union(*(shared.get(name, ()) for name in names))
-        shared |= dict.fromkeys(merged, merged)
-    return [(at_ns, shared[min(names)] if names in repeating else names) for at_ns, names in beginnings]
-
-
-def _spans_by_step(truth):
-    """From each beginning of some steps to the next of any. The time before the first has no names."""
-    spans, beginnings = {}, [(0, frozenset()), *_sharing(truth.beginnings()), (truth.end_ns, None)]
-    for (begin_ns, names), (end_ns, _) in pairwise(beginnings):
-        if max(begin_ns, truth.begin_ns) < end_ns:
-            spans.setdefault(names, []).append((max(begin_ns, truth.begin_ns), end_ns))
-    return spans
-
-
-def _names_in(title, known):
-    """A title of many steps names the first two, and counts the others."""
-    own = title.split(" (still: ")[0]
-    names = frozenset(re.findall(r"\bstep[A-Z]\b", own) + [LOAD] * bool(re.search(r"\bload |workload phases", own)))
-    if more := re.search(r" and (\d+) more$", own):
-        return next((steps for steps in known if names < steps and len(steps - names) == int(more[1])), names)
-    return names
-
-
-def _untrue_steps(document, truths, judged):
-    """Yields the differences between the blocks of the JSON and SQL."""
-    spans = {truth: _spans_by_step(truth) for of_design in truths.values() for truth in of_design}
-    failed = Counter()
-    for block, values in _released(document):
-        names, times = _names_in(block.title, {names for of_run in spans.values() for names in of_run}), {}
-        for design, of_design in truths.items():
-            cells = [Cell(truth, joined(spans[truth][names])) for truth in of_design if names in spans[truth]]
-            times[design] = _in_period(cells)
-        yield from untrue_entries(block, times, judged, values)
-        for index, column in enumerate(block.columns):
-            if column.title == "failed":
-                failed.update({design: numbers[index] or 0 for design, numbers in values.items()})
-        judged["blocks"] += 1
-    for design, (truth, *other_seeds) in truths.items():
-        if not other_seeds:
-            judged["sums"] += 1
-            if failed[design] != sums_in_history(truth)["failed"]:
-                yield f"the blocks of {design} have {failed[design]} failed, and the run {sums_in_history(truth)}"
 
 
 def _untrue_gaps(truths):
@@ -138,8 +87,9 @@ def true_blocks(seed, store):
     screen = command("compare", store=stored[0].path.parent).out
     document = command("compare", "--json", store=stored[0].path.parent).document
     judged, in_json = Counter(files=1), Counter()
-    problems = [*_untrue_gaps(truths), *_untrue_periods(blocks_on(screen, list(truths)), truths, judged)]
-    problems += [f"JSON: {problem}" for problem in _untrue_steps(document, truths, in_json)]
+    on_screen = [(block, None) for block in blocks_on(screen, list(truths))]
+    problems = [*_untrue_gaps(truths), *_untrue_periods(on_screen, truths, judged)]
+    problems += [f"JSON: {problem}" for problem in _untrue_periods(_in_json(document), truths, in_json)]
     require(not problems, "\n".join([*problems, screen]), file)
     return judged + _of_json(in_json)
 
@@ -173,11 +123,8 @@ def _untrue_scenario_blocks(blocks, truths, judged):
         for scenario in ["calm"] if block.title == CALM else block.title.split(", "):
             shown.append(scenario)
             times = {design: _scenario_times(scenario, own) for design, own in truths[scenario].items()}
-            if values:  # all its columns last from the first fault to the end
-                times = {design: _in_period(own.failures) for design, own in times.items()}
             yield from untrue_entries(block, times, judged, values)
-            if not values:
-                yield from unshown(block, times)
+            yield from unshown(block, times)
         judged["blocks"] += 1
     if sorted(shown) != sorted(truths):
         yield f"the blocks are of {shown}"
@@ -221,8 +168,8 @@ def true_scenarios(seed, store):
         screen = command("compare", store=folder).out
         blocks = [(block, None) for block in blocks_on(screen, list(file["variants"]))]
         problems += _untrue_scenario_blocks(blocks, truths, judged)
-        released = _released(command("compare", "--json", store=folder).document)
-        problems += [f"JSON: {problem}" for problem in _untrue_scenario_blocks(released, truths, in_json)]
+        of_json = _in_json(command("compare", "--json", store=folder).document)
+        problems += [f"JSON: {problem}" for problem in _untrue_scenario_blocks(of_json, truths, in_json)]
     else:
         screen = command("show", "@last-group", store=folder).out
     if file["repeat"] == 1:

@@ -7,13 +7,13 @@ from msgspec.structs import replace
 from support.laws.harm_files import NEW_PHASE_S
 from support.laws.history_sql import History
 from support.stores.listing import runs
+from support.stores.step_rows import step_rows
 
 import splitbrain
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
 from splitbrain.experiments.results.survival.builder import survival_of
-from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.scenarios.table import harm_table
 
@@ -50,8 +50,8 @@ class Ran(NamedTuple):
         return shown_periods({"drawn": [Run(self.plan, self.summary)]})
 
     def step_rows(self):
-        """Those behind the JSON's blocks. A cell's `design_cell` has the harms that are blamed on its step."""
-        return table_by_step({"drawn": [Run(self.plan, self.summary)]}).rows[1:]
+        """A cell's `design_cell` has the harms that are blamed on its step."""
+        return step_rows({"drawn": [Run(self.plan, self.summary)]})
 
     def usual_waits_ms(self):
         usual = self.calm or self

@@ -61,4 +61,4 @@ def compared(a, b, *, first=0, metrics=({}, {}), **more):
     ]
     ids = (run.origin.run for side in sides for run in side.runs)
     with patch.object(tested, "tables_of", return_value=(dict(zip(ids, (*a, *b), strict=True)), [])):
-        return compare_sides(sides, with_shift=False, brief=True)
+        return compare_sides(sides, with_shift=False)

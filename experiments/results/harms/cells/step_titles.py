@@ -5,7 +5,7 @@ A `Match` is one row of a table: for each run, by its index, the row of that run
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from typing import TypeVar
 
 from splitbrain.chaos.schedule import Step
@@ -37,40 +37,6 @@ def titles_of(matches: Sequence[Match]) -> list[str]:
         else:
             distinct.append(f"{title} #{seen[title]}")
     return distinct
-
-
-def in_force_titles(match: Match, matches: Sequence[Match], design_of_run: Sequence[int]) -> Iterator[str]:
-    """The titles of the earlier steps that were still in force as a row began. Runs and designs go by their indexes."""
-    for earlier in matches:
-        runs_with_both = [index for index, row in match.items() if index in earlier and row.number != NO_ROW]
-        in_force: Match = {}
-        for index in runs_with_both:
-            steps = [step for step in earlier[index].row.steps if step.key in match[index].row.in_force]
-            if steps:
-                in_force[index] = earlier[index].with_steps(*steps)
-        if not in_force:
-            continue
-        designs = {design_of_run[index] for index in in_force}
-        healed_designs = {design_of_run[index] for index in runs_with_both if index not in in_force}
-        yield spaced(_short_title(in_force), _where_in_force(designs, healed_designs))
-
-
-def _where_in_force(designs: set[int], healed_designs: set[int]) -> str:
-    """Empty if a step was in force in all runs. A design is in both sets if its seeds differ."""
-    if not healed_designs:
-        return ""
-    if designs & healed_designs:
-        return "in some runs"
-    return "in one design" if len(designs) == 1 else f"in {len(designs)} designs"
-
-
-def _short_title(match: Match) -> str:
-    """The names that the file gives to a row's steps if all have one, or else the row's full title."""
-    labels = []
-    for row in match.values():
-        written = steps_by_key(row.run.plan.chaos)
-        labels += [written[step.key].label if step.key in written else "" for step in row.row.steps]
-    return _listed_once(labels) if all(labels) else row_title(match)
 
 
 def row_title(match: Match) -> str:

@@ -152,7 +152,7 @@ def values_text(values: Mapping[str, str]) -> str:
 def _trial(values: Mapping[str, str], unchanged: MeasuredDesign, changed: MeasuredDesign) -> Trial:
     """Compare one change with the unchanged design, alone, so that its verdict does not depend on other changes."""
     sides = [unchanged.side("the unchanged design"), changed.side("this")]
-    comparison = compare_sides(sides, with_shift=False, brief=True)
+    comparison = compare_sides(sides, with_shift=False)
     (verdict,) = verdicts_of(comparison)
     harm_kinds: list[HarmKind] = [topic_harms.harm.kind for topic_harms in unchanged.harms.worst_first]
     harm_kinds.append("outage")
