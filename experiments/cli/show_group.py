@@ -38,7 +38,7 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         labels: add a table of all metrics.
         only: those of the runs to show; by default all.
     """
-    lost, stored = lost_runs(runs), _without_repeated(only or runs)
+    lost, stored = lost_runs(runs), _with_distinct_names(_without_repeated(only or runs))
     opened = list(map(with_metrics, stored))
     runs = measured_together(opened)
     done = _as_stored(opened, runs)
@@ -66,9 +66,18 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
     return Answer(group_document(done, name, judgement) | {"lost": lost}, view)
 
 
+def _with_distinct_names(runs: list[StoredRun]) -> list[StoredRun]:
+    """A tag may hold runs from before and after a change, which are different designs."""
+    if len({run.origin.group for run in runs}) == 1:
+        return runs
+    from splitbrain.experiments.compare.sides.apart import with_distinct_names  # lazy: one group needs no `compare`
+
+    return with_distinct_names(runs)
+
+
 def show_markdown(name: str, runs: Sequence[StoredRun]) -> Answer:
     """Show a group's table of scenarios in Markdown."""
-    done = _finished(measured_together(runs))
+    done = _finished(measured_together(_with_distinct_names(list(runs))))
     lost = paragraphs(f"Lost: {one}" for one in lost_runs(runs))
     lines = [*group_lines(_table(name, runs, "--markdown")), *ending_of(done).markdown(), *lost]
     return show_group(name, runs)._replace(view=lambda out: print(*lines, sep="\n", file=out.file))

@@ -15,6 +15,14 @@ MARKS = {"commands": pytest.mark.smoke, "files": pytest.mark.smoke, "catalog": p
 NOT_OK = {"exit 0", ".runs[].expect[].holds is a boolean"}
 BROKEN = {"files": dict.fromkeys(("run final.yaml", "check @last", "run final.yaml --seed 2"), NOT_OK)}
 """By scenario and step, the facts that the changelog withdraws: a limit on a register's lost writes is unknown."""
+OF_EVERY_COMPARISON = (
+    r"(\.points\[\])?\.((cells|groups|labelled)\b|shift\[\]|metrics\[\]\.window )",
+    r"\.points\[\]\.(differs|notes|lost|warnings|faults|points)\b",
+    r"(\.points\[\])?\.metrics\[\]\.(looks|needed|ratio|difference\w*) is a ",  # only unshown rows had a value
+    r"\.scenarios\.cells\[\]\.change ",
+)
+OF_POINTS = r"\.(metrics|judged|verdicts|outages|shift|notes\[\])"
+"""The keys of a comparison that the changelog withdraws: always, and if it has points or `--pool`."""
 CASES = [
     pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
     for name in RECORDED
@@ -26,6 +34,14 @@ def input_of(scenario):
     return json.dumps({key: scenario[key] for key in ("files", "steps")})
 
 
+def withdrawn_keys(step, facts, today):
+    if not re.match(r"compare |python splitbrain\.compare", step):
+        return set()
+    has_points = ".points[] exists" in today or "--pool" in step
+    patterns = (*OF_EVERY_COMPARISON, OF_POINTS) if has_points else OF_EVERY_COMPARISON
+    return {fact for fact in facts if any(re.match(pattern, fact) for pattern in patterns)}
+
+
 @pytest.mark.parametrize("name", CASES)
 def test_exit_codes_and_keys_stay(name, tmp_path):
     """Values follow from the runs, so they are compared only while the revision is that of the release."""
@@ -35,6 +51,7 @@ def test_exit_codes_and_keys_stay(name, tmp_path):
     for step, withdrawn in BROKEN.get(name, {}).items():
         assert "exit 1" in today[step]
         lost[step] -= withdrawn
+    lost = {step: facts - withdrawn_keys(step, facts, today[step]) for step, facts in lost.items()}
     values = {step: {fact for fact in facts if " = " in fact} for step, facts in lost.items()}
     assert_none_lost({step: facts - values[step] for step, facts in lost.items()})
     if REVISION == LAST_REVISION:

@@ -1,23 +1,21 @@
 """Builds the rows of all metrics: each is measured (`measuring.py`), and then given a word (`classification.py`)."""
 
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.comparison import CHANGES, ORDER, MetricRow
+from splitbrain.experiments.compare.comparison import ORDER, MetricRow
 from splitbrain.experiments.compare.metrics.classification import MeasuredMetric, classified_rows, joined_notes
 from splitbrain.experiments.compare.metrics.measuring import measured
 from splitbrain.experiments.compare.metrics.medians import bounds_of
 from splitbrain.experiments.compare.metrics.seeds import BySeed, values_of
 from splitbrain.experiments.compare.metrics.unanswered import with_unanswered
-from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched, is_identical
+from splitbrain.experiments.compare.sides.pairing import BASELINE, Matched
 from splitbrain.experiments.compare.words import precise_text
 from splitbrain.experiments.measure.metric_name import MetricName, is_shown
 from splitbrain.experiments.measure.over_seeds import by_first_leader, leader_groups_text
 from splitbrain.experiments.results.store import StoredRun
 
-# The metrics of `labelled_rows`.
-_OF_USERS = ("availability", "uptime", "throughput_ops_s", "longest_outage_ms", "latency_p50_ms", "latency_p99_ms")
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 
 
@@ -28,9 +26,8 @@ def metric_rows(
     named: Container[str] = (),
     other_tests: int = 0,
     titles: Mapping[str, str] | None = None,
-    is_needed: Callable[[str], bool] = lambda _name: True,
 ) -> tuple[MetricRow, ...]:
-    """A row for each metric that any side has; Holm's correction is over those that are shown.
+    """A row for each metric that is shown or has no labels; Holm's correction is over those that are shown.
 
     Args:
         sides: letter -> its runs matched with those of the baseline.
@@ -38,14 +35,13 @@ def metric_rows(
         named: those of them that the user named with `--metric`.
         other_tests: the number of verdicts that are tested in the same family.
         titles: letter -> the name of that side in notes; by default its letter.
-        is_needed: whether a metric that has labels, and is not shown, gets a row.
     """
     titles = titles or {}
     shown_names = set(shown)
     metrics: list[MeasuredMetric] = []
     for letter, matched in sides.items():
         names = metric_names((*matched.a, *matched.b))
-        needed = (name for name in names if name in shown_names or not _has_labels(name) or is_needed(name))
+        needed = (name for name in names if name in shown_names or not _has_labels(name))
         metrics += _all_measured(needed, letter, matched, shown=shown_names, named=named)
     shown_rows = classified_rows([metric for metric in metrics if metric.row.shown], other_tests=other_tests)
     classified = [_with_leaders(row, sides[row.of], titles) for row in shown_rows]
@@ -59,35 +55,16 @@ def metric_rows(
 def _hidden_rows(metrics: Sequence[MeasuredMetric], *, other_tests: int) -> list[MetricRow]:
     """The rows of the metrics that are not shown.
 
-    They are corrected as if all were shown, and at a stricter level, so that they add few false alarms. The many with
-    labels don't count against those without.
+    They are corrected as if all were shown, and at a stricter level, so that they add few false alarms.
     """
-    shown_or_unlabelled = [metric for metric in metrics if metric.row.shown or not _has_labels(metric.row.name)]
-    rows = []
-    if any(not metric.row.shown for metric in shown_or_unlabelled):
-        classified = classified_rows(shown_or_unlabelled, other_tests=other_tests, stricter=HIDDEN_STRICTER)
-        rows += [row for row in classified if not row.shown]
-    if len(metrics) > len(shown_or_unlabelled):
-        classified = classified_rows(metrics, other_tests=other_tests, stricter=HIDDEN_STRICTER)
-        rows += [row for row in classified if not row.shown and _has_labels(row.name)]
-    return rows
-
-
-def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
-    """The metrics of regions, functions and phases that changed, or probably did. Only programs read them."""
-    for letter, matched in sides.items():
-        if is_identical(matched):
-            continue
-        parsed_names = map(MetricName.parse, metric_names(matched.a))
-        names = [str(name) for name in parsed_names if name.labels and name.metric in _OF_USERS]
-        family = list(_all_measured(names, letter, matched))
-        for row in classified_rows(family, other_tests=0, stricter=HIDDEN_STRICTER * len(sides)):
-            if row.likely_word in CHANGES:
-                yield with_unanswered(replace(row, votes=False), matched, {})
+    if all(metric.row.shown for metric in metrics):
+        return []
+    classified = classified_rows(metrics, other_tests=other_tests, stricter=HIDDEN_STRICTER)
+    return [row for row in classified if not row.shown]
 
 
 def _all_measured(
-    names: Iterable[str], letter: str, matched: Matched, *, shown: Container[str] = (), named: Container[str] = ()
+    names: Iterable[str], letter: str, matched: Matched, *, shown: Container[str], named: Container[str]
 ) -> Iterator[MeasuredMetric]:
     """Measure each of these metrics. Many labels of a metric have the same values, and those are estimated once."""
     by_seed = BySeed(matched)

@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Facts
-from splitbrain.experiments.results.store.harms import LOAD_CHANGE, NO_ROW
+from splitbrain.experiments.results.store.harms import LOAD_CHANGE
 
 TOGETHER_NS = 150_000_000  # changes within this time begin one interval, so a shorter fault is momentary
 
@@ -68,21 +68,6 @@ def intervals_of(facts: Facts, plan: Plan) -> list[Interval]:
     ends_ns = [*list(steps_by_begin_ns)[1:], end_ns]
     spans = map(Span, steps_by_begin_ns, ends_ns)
     return [Interval(span, steps) for span, steps in zip(spans, steps_by_begin_ns.values(), strict=True)]
-
-
-def spans_by_step_row(facts: Facts) -> dict[int, list[Span]]:
-    """By the number of each of `Impact.rows`, the measured times from its beginnings until those of the next steps.
-
-    NO_ROW has the time before the first step. A row that has no measured time is left out.
-    """
-    row_by_fault = {fault: row for row in facts.turns.numbers for fault in facts.turns.faults_of(row)}
-    begins = [(0, NO_ROW), *((first.span.begin_ns, row_by_fault[first]) for first, *_ in facts.turns.batches)]
-    spans_by_row: dict[int, list[Span]] = {}
-    for (begin_ns, row), (end_ns, _) in pairwise([*begins, (facts.span.end_ns, NO_ROW)]):
-        span = Span(max(begin_ns, facts.span.begin_ns), min(end_ns, facts.span.end_ns))
-        if span.begin_ns < span.end_ns:
-            spans_by_row.setdefault(row, []).append(span)
-    return spans_by_row
 
 
 def _changes_of_faults(facts: Facts) -> Iterator[_Change]:

@@ -12,12 +12,11 @@ from statistics import median_low
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.cells.matching import Match, matched_rows, matched_steps
+from splitbrain.experiments.results.harms.cells.matching import Match, matched_steps
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell, cell_of
-from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, Step, Steps, spans_by_step_row
+from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, Step, Steps
 from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod, RunReader
-from splitbrain.experiments.results.store.harms import NO_ROW
 
 MOST_ROWS = 12  # beyond these, periods are joined
 
@@ -82,7 +81,7 @@ def cells_of(rows: Iterable[Row], column: int) -> list[Cell]:
 
 def period_table(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run] = ()) -> PeriodTable:
     """The table of some designs, each of which must have a run. Their calm runs are among them, or in `calm`."""
-    table, counted = _without_rows(designs, calm, matched_steps)
+    table, counted = _without_rows(designs, calm)
     occurrences = []
     for index, run in enumerate(counted):
         if run:
@@ -108,35 +107,18 @@ def _few_rows(table: PeriodTable, counted: Sequence[CountedRun | None], occurren
     return rows
 
 
-def step_table(designs: Mapping[str, Sequence[Run]]) -> PeriodTable:
-    """A table whose first row lasts until the first step, and each other from its step until the next one begins."""
-    table, counted = _without_rows(designs, (), matched_rows)
-    before_faults = []
-    by_step: dict[str, list[_Occurrence]] = {key: [] for key in table.matches}
-    for index, run in enumerate(counted):
-        spans_by_row = spans_by_step_row(run.facts) if run else {}
-        if NO_ROW in spans_by_row:
-            before_faults.append(_Occurrence(index, BEFORE_FAULTS, spans_by_row[NO_ROW]))
-        for key, match in table.matches.items():
-            if index in match and match[index].number != NO_ROW and match[index].number in spans_by_row:
-                by_step[key].append(_Occurrence(index, _begun_by(key), spans_by_row[match[index].number]))
-    rows = [Row(BEFORE_FAULTS, _periods(table, counted, before_faults))]
-    rows += [Row(_begun_by(key), _periods(table, counted, occurrences)) for key, occurrences in by_step.items()]
-    return table._replace(rows=tuple(rows))
-
-
 def _begun_by(key: str) -> Steps:
     return Steps(begun=frozenset([Step(key, "")]))
 
 
 def _without_rows(
-    designs: Mapping[str, Sequence[Run]], calm: Sequence[Run], matched: Callable[[Sequence[Run]], list[Match]]
+    designs: Mapping[str, Sequence[Run]], calm: Sequence[Run]
 ) -> tuple[PeriodTable, list[CountedRun | None]]:
     """A table that has no rows yet, and each of its runs if that has periods."""
     runs = [run for of_design in designs.values() for run in of_design]
     reader = RunReader([*runs, *calm])
     counted = [run.unread() if run else None for run in map(reader.read, runs)]
-    matches = {str(number): match for number, match in enumerate(matched(runs))}
+    matches = {str(number): match for number, match in enumerate(matched_steps(runs))}
     return PeriodTable(designs, (), matches, reader.unreadable), counted
 
 

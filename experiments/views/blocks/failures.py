@@ -24,7 +24,7 @@ FAILED, NO_ANSWERS = "failed_requests", "no_answers"
 ALIKE_SHARE = 0.2  # users share a column if their times without answers differ by at most this share of the longer
 
 
-def failed_groups(designs: Sequence[Design], *, is_split: bool) -> Iterator[Group]:
+def failed_groups(designs: Sequence[Design]) -> Iterator[Group]:
     """The counts of failed requests, of failed deliveries, and of refusals.
 
     Beside an outage the first stands even if it is 0, which shows that all requests waited for the outage's end.
@@ -33,12 +33,12 @@ def failed_groups(designs: Sequence[Design], *, is_split: bool) -> Iterator[Grou
     has_failed_deliveries = _occurs("failed", designs, deliveries)
     if _has_outage(designs, clients) or has_failed_deliveries or _occurs("failed", designs, clients):
         title = "failed requests" if has_failed_deliveries else "failed"
-        yield _counts(Group(FAILED, title, ()), "failed", designs, clients, is_split=is_split)
+        yield _counts(Group(FAILED, title, ()), "failed", designs, clients)
     if has_failed_deliveries:
         column = column_of(designs, deliveries, partial(_count_entry, "failed"))
         yield Group("failed_deliveries", "failed deliveries", (column,))
     if _occurs("refused", designs, clients):
-        yield _counts(Group("refused", "refused", ()), "refused", designs, clients, is_split=is_split)
+        yield _counts(Group("refused", "refused", ()), "refused", designs, clients)
 
 
 def _occurs(kind: Counted, designs: Sequence[Design], users: Collection[UserGroup]) -> bool:
@@ -49,14 +49,10 @@ def _has_outage(designs: Sequence[Design], users: Collection[UserGroup]) -> bool
     return any(run.gap(users) or run.short_outages_ms(users) for design in designs for run in design.runs)
 
 
-def _counts(
-    group: Group, kind: Counted, designs: Sequence[Design], users: Collection[UserGroup], *, is_split: bool
-) -> Group:
+def _counts(group: Group, kind: Counted, designs: Sequence[Design], users: Collection[UserGroup]) -> Group:
     """If the counts of several sets of users are above 0, their sum comes first."""
     entry_of = partial(_count_entry, kind)
     total = group._replace(columns=(column_of(designs, users, entry_of),))
-    if not is_split:
-        return total
     by_users = split(group, designs, users, entry_of, lambda design, *pair: design.has_like_shares(kind, *pair))
     if sum(any(entry.number for entry in column.entries) for column in by_users.columns) > 1:
         by_users = by_users._replace(columns=(total.columns[0]._replace(head="all"), *by_users.columns))

@@ -7,7 +7,6 @@ from support.stores.made_up_users import Harm, compared, table
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.answer.outcome import OpenQuestion, SideVerdict, verdicts_of
-from splitbrain.experiments.compare.answer.scenario_cells import direction_of_changes
 from splitbrain.experiments.compare.answer.sentences import sentence
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.users.measures import DOWNTIME, SERVED
@@ -41,13 +40,12 @@ def test_a_possible_gain_excuses_no_loss():
     findings = downtime("worse", Certainty.SURE), downtime("better", Certainty.POSSIBLE)
     judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
     assert sentence(judged) == "new is worse than old: it serves 60% of requests in time, not 100%, over the whole run."
-    assert direction_of_changes(findings) == "worse"
 
 
 def test_a_gain_beside_a_possible_loss_is_undecided():
     findings = downtime("better", Certainty.SURE), downtime("worse", Certainty.POSSIBLE, shares=(0.9, 0.8))
     judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
-    assert (judged.outcome, direction_of_changes(findings)) == ("undecided", "")
+    assert judged.outcome == "undecided"
     assert sentence(judged) == (
         "new may be a trade-off against old: it serves 100% of requests in time, not 60%, over the whole run; "
         "but it serves 80% of requests in time, not 90%, over the whole run, which may be chance."

@@ -12,7 +12,6 @@ from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during, _lag_of_wait
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.lag import WAKE_UPS, lag_of
-from splitbrain.experiments.views.periods.steps import table_by_step
 from splitbrain.experiments.views.periods.table import shown_periods
 
 BUSY = stalls(3_100, 16, count=80, every_ms=22)
@@ -115,10 +114,11 @@ def test_failures_by_lag_before_a_crash_do_not_make_its_failures_usual(tmp_path)
 def test_each_step_keeps_the_count_of_its_own_failures_by_lag(tmp_path):
     steps = [HARMLESS | {"at": "2s", "for": "500ms", "name": "first"}, HARMLESS | {"name": "second"}]
     run = stalled_run(tmp_path, stalls(2_200, 2_000), chaos=steps)
-    _, *of_steps = (row.cells[0] for row in table_by_step({"": [Run(run.plan, run.summary)]}).rows)
-    assert all("the machine was late" in cell.text for cell in of_steps)
+    rows = shown_periods({"": [Run(run.plan, run.summary)]}, with_measures=True).rows
+    of_steps = [row.cells[0] for row in rows if "the machine was late" in row.cells[0].text]
     counts = list(map(unserved, of_steps))
-    assert min(counts) > 50
+    during_first, after_first, during_second = counts
+    assert min(during_first + after_first, during_second) > 50
     assert sum(counts) == run.summary.metrics["unanswered"]
 
 

@@ -21,12 +21,9 @@ SERVED = """SELECT count(*) FROM requests WHERE list_contains($users, users) AND
 
 def misplaced_rows(run):
     """A row for each time at which steps began, which names those that were still in force. No step repeats."""
-    rows = [row for row in run.step_rows() if row.cells[0].design_cell.typical.rows]
     expected = run.history.rows(STEPS)
     if [(row.begin_ms, len(row.in_force)) for row in run.impact.rows] != expected:
         yield f"the rows are {run.impact.rows}, and the steps {expected}"
-    if ["(still: " in row.title for row in rows] != [count > 0 for _, count in expected]:
-        yield f"the headings are {[row.title for row in rows]}"
 
 
 def served_ops_s(run, users, begin_ms, end_ms):

@@ -39,14 +39,14 @@ def _hides_later_step(run):
 def misattributed(run, other, added):
     """Yields the problems with the two rows of a run. The other lacks the second step, which added some harms."""
     first, second = (row.cells[0] for row in run.step_rows())
-    if added and "no harm" in second.text:
-        yield f"the step adds {added}, and its row says `{second.text}`"
+    if added and all("no harm" in row.cells[0].text for row in run.table().rows[1:]):
+        yield f"the step adds {added}, and all periods say `no harm`"
     if _hides_later_step(run):
         return
     if added and not second.design_cell.topics:
-        yield f"the step adds {added}, and its row has no harm of its own: `{second.text}`"
+        yield f"the step adds {added}, and its row has no harm of its own"
     harms = [harm for harm in first.design_cell.typical.harms if not is_of_deliveries(harm)]
     failed = sum(harm.count for harm in harms if harm.slot == "failed")
     ((failed_without,),) = other.history.rows(FAILED, begin=0, end=other.history.end_ms)
     if failed >= CLEARLY * failed_without + BY_CHANCE or (failed and not failed_without and "failed" in added):
-        yield f"`{first.text}` has {failed} failures, and the run without the later step {failed_without}"
+        yield f"the first step has {failed} failures, and the run without the later step {failed_without}"

@@ -85,7 +85,7 @@ def step_by_step(seed, store, draw=draw_incident_file):
     laws = misplaced_rows, miscounted, misprinted, unstated_outages, lost_throughput_drawn_as_fine
     problems = [problem for law in laws for problem in law(run)]
     require(not problems, "\n".join(problems), run.file)
-    return {"still:" for row in run.step_rows() if "(still: " in row.title}
+    return {"still:" for row in run.impact.rows if row.in_force}
 
 
 def counterfactual(seed, store):
