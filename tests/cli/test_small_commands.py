@@ -86,7 +86,7 @@ UNUSED_BY_A_PLAIN_RUN = (
     "splitbrain.experiments.measure.checkers.history.sessions",
     "splitbrain.experiments.measure.checkers.linearizable.long",
     "splitbrain.experiments.views.exporters",
-    "splitbrain.experiments.results.impact.measure",
+    "splitbrain.experiments.results.impact.request_harms",
     "splitbrain.experiments.results.harms.causes.silences",
     "splitbrain.experiments.tools.search.hunt",
     "splitbrain.experiments.results.upgrade.recording",

@@ -1,8 +1,9 @@
 """The harms of generated experiments are counted, proven, true, complete and steady, and a harmless fault has none."""
 
 import pytest
-from support.laws.harm_files import DESIGNS, draw_file, draw_further_file
+from support.laws.harm_files import DESIGNS, draw_file, draw_further_file, draw_incident_file
 from support.laws.harms import (
+    agreed,
     complete,
     counted,
     counterfactual,
@@ -64,6 +65,18 @@ def test_what_holds_for_some_is_not_said_of_all(seed, case, store):
 
 def test_a_closed_loop_that_is_mostly_refused_can_be_slow(store):
     assert complete(1044, store) >= {"slow", "throughput"}
+
+
+def test_harms_and_strips_have_what_the_cells_state(store):
+    assert judged(agreed, range(8), store) >= {"failed", "stale", "slow", "total", "rate"}
+    assert judged(agreed, range(9), store, draw=draw_further_file) >= {"refused"}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("first", range(0, ALL, 11))
+def test_harms_and_strips_have_what_the_cells_state_on_more_files(first, store):
+    assert judged(agreed, range(first, first + 11), store)
+    assert judged(agreed, range(first, first + 11), store, draw=draw_incident_file)
 
 
 def test_each_harmed_request_is_in_one_cell(store):

@@ -12,7 +12,7 @@ Terms:
 
 Each line imports only those above it. `experiments/results/store/harms.py` has the stored types.
   chance.py      whether two shares of requests differ by more than chance
-  severity.py    how bad a harm is (main_cause.py: its cause, from those of its requests)
+  severity.py    how bad a harm is (main_cause.py: which of its requests' causes are alike)
   causes/        what the cluster lacked at each time, and why each request waited or failed
   losses/        the writes that were lost
   evidence/      all that later stages need of a run's recording

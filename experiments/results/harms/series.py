@@ -29,15 +29,12 @@ class ClassCounts(NamedTuple):
 def series_in(evidence: Evidence, impact: Impact, steps: int, span: Span | None = None) -> ClassCounts:
     """The counts in so many steps of a span, by default of the measured time. Requests outside that time don't count.
 
-    `evidence` has the run's requests, and `impact` its harms, which tell the slow answers from the fine ones.
+    `evidence` has the run's requests, and `impact` says which answers its cells state as slow.
     """
     facts, requests = evidence
     span = span or facts.span
     counted = clipped(span, facts.span)
-    harms = [*impact.start_harms, *impact.harms]
-    if not impact.is_against_calm:  # otherwise these were found in a run without faults, and have the times of that run
-        harms += impact.usual_harms
-    classes = classify(evidence, harms)
+    classes = classify(evidence, impact.slow_answers)
 
     def binned(counts: Column, at_ns: Column) -> Column:
         """(groups, steps): the sums of `counts` by the group and the time step of each request."""

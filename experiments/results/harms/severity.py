@@ -31,15 +31,12 @@ def severity(harm: Harm) -> float:
     """
     if harm.share is None or harm.length_ms is None or harm.kind in GRAVE:
         return 0.0
-    share = 1.0 if harm.waited else harm.share  # nobody is answered in an outage, whatever the timeout
+    share = 1.0 if harm.is_total else harm.share  # nobody is answered in an outage, whatever the timeout
     weight = max(0.0, share - harm.usual_share)
     if harm.kind == "stale":
         weight *= STALE_WEIGHT
-    elif harm.throughput_ops_s is not None and harm.usual_throughput_ops_s:
-        # Only a closed loop has a throughput. What it lost counts like slowness, unless its failures weigh more.
-        lost_share = max(0.0, 1 - harm.throughput_ops_s / harm.usual_throughput_ops_s)
-        failed_weight = weight if harm.kind == "failed" else 0.0
-        weight = max(SLOW_WEIGHT * lost_share, failed_weight)
+    elif harm.throughput_ops_s is not None or (harm.kind == "slow" and harm.is_total and harm.is_of_closed_loop):
+        weight *= SLOW_WEIGHT  # the share is that of the throughput which a closed loop lost
     elif harm.kind == "slow":
         added_wait_ms = (harm.wait_ms or 0) - (harm.usual_wait_ms or 0)
         weight *= SLOW_WEIGHT * min(1.0, added_wait_ms / AS_FAILED_MS)
@@ -48,23 +45,12 @@ def severity(harm: Harm) -> float:
 
 def total_severity(harms: Sequence[Harm]) -> float:
     """The severity of several harms together."""
-    closed_loop_failures = [harm for harm in harms if harm.throughput_ops_s is not None and harm.kind == "failed"]
-    severities = []
-    for harm in harms:
-        # A closed loop loses its throughput only once, even if its requests both fail and are slow.
-        counted_share = 1 - _covered_share(harm, closed_loop_failures) if harm.kind == "slow" else 1
-        severities.append(severity(harm) * counted_share)
-    return sum(severities)
-
-
-def _covered_share(harm: Harm, others: Sequence[Harm]) -> float:
-    """The share of a harm's time in which its users have one of the other harms too."""
-    others_spans_ms: list[SpanMs] = []
-    for other in others:
-        if set(harm.users) <= set(other.users):
-            others_spans_ms += other.spans_ms
-    shared_ms = sum(end_ms - begin_ms for begin_ms, end_ms in overlaps(harm.spans_ms, others_spans_ms))
-    return min(1, shared_ms / (harm.length_ms or 1))
+    of_open_loops = sum(severity(harm) for harm in harms if not harm.is_of_closed_loop)
+    of_closed_loops = [harm for harm in harms if harm.is_of_closed_loop]
+    # A closed loop's rate falls because its requests fail or wait, so only the worse of the two counts.
+    of_rates = sum(severity(harm) for harm in of_closed_loops if harm.throughput_ops_s is not None)
+    of_requests = sum(severity(harm) for harm in of_closed_loops if harm.throughput_ops_s is None)
+    return of_open_loops + max(of_rates, of_requests)
 
 
 def overlaps(spans_ms: Sequence[SpanMs], others_ms: Sequence[SpanMs]) -> list[SpanMs]:

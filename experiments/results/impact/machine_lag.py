@@ -5,7 +5,7 @@ account for half of it. `request_lag.py` has given each request its lag. This fi
 `compare/users/machine_lag.py` to the changes between two sides.
 
 For example, a request that took 110 ms instead of the usual 10 ms is explained by 50 ms of lag. A failed request
-needs lag for half of its whole wait. A part that lag explains becomes no harm, but a `LateTime`.
+needs lag for half of its whole wait. A harm that lag explains is replaced by a `LateTime`.
 """
 
 from collections.abc import Iterator
@@ -19,35 +19,38 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import Column, Mask
 from splitbrain.experiments.measure.users.constants import EXPLAINS
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.evidence.lag_effect import WITH_FACTORS, lag_factors
-from splitbrain.experiments.results.impact.part import Part
+from splitbrain.experiments.results.impact.stated import Stated
 from splitbrain.experiments.results.store.harms import Impact, LateTime
 from splitbrain.experiments.results.store.lag import LATE_NS
 
 
-def is_due_to_lag(part: Part) -> bool:
-    """Whether lag explains at least half of a part's requests. If not, all of them count as harmed."""
-    harmed, run = part.marked.harmed, part.marked.period.run
-    if part.slot == "stale" or not harmed.lag_ns.any():
+def is_due_to_lag(stated: Stated) -> bool:
+    """Whether lag explains at least half of a harm's requests. If not, all of them count as harmed."""
+    harm, period, harmed, _ = stated
+    if harm.kind == "stale" or not harmed.lag_ns.any():
         return False
-    excess_ns = harmed.waits_ns - run.usual_p50s_ns(harmed) if part.slot == "slow" else harmed.waits_ns
+    if harm.throughput_ops_s is not None:  # a closed loop loses the share of its rate that lag has of its waits
+        lag_share = (harmed.lag_ns @ harmed.due) / (harmed.waits_ns @ harmed.due)
+        return bool(lag_share >= EXPLAINS * (harm.share or 0))
+    excess_ns = harmed.waits_ns - period.run.usual_p50s_ns(harmed) if harm.kind == "slow" else harmed.waits_ns
     return _are_most(harmed.due, (harmed.lag_ns > 0) & (harmed.lag_ns >= EXPLAINS * excess_ns))
 
 
-def late_time_of(facts: Facts, part: Part) -> LateTime | None:
-    """What replaces a part that is due to lag; None if an idle machine has as much."""
-    harmed = part.marked.harmed
-    has_failed = part.slot != "slow"
+def late_time_of(stated: Stated, row: int) -> LateTime | None:
+    """What replaces a harm that is due to lag; None if an idle machine has as much."""
+    harm, _, harmed, _ = stated
+    has_failed = harm.kind == "failed"
     if not has_failed and not _are_most(harmed.due, harmed.lag_ns >= LATE_NS):
         return None
-    span = Span(int(harmed.due_ns.min()), min(part.span.end_ns, int(harmed.ended_ns.max())))
-    failed = int(harmed.due.sum()) if has_failed else 0
-    return LateTime(span_ms=span.in_ms, failed=failed, row=facts.row_at(part.felt_ns))
+    _, end_ms = harm.spans_ms[-1]
+    span_ms = int(harmed.due_ns.min()) / 1e6, min(end_ms, int(harmed.ended_ns.max()) / 1e6)
+    return LateTime(span_ms=span_ms, failed=harm.count if has_failed else 0, row=row)
 
 
 def with_lateness(impact: Impact, evidence: Evidence) -> Impact:
-    """Completes an impact whose `machine_late` has the times of the parts that are due to lag."""
+    """Completes an impact whose `machine_late` has the times of the harms that are due to lag."""
     times = sorted((*impact.machine_late, *_late_seconds(evidence)), key=lambda time: time.span_ms)
     facts = evidence.facts
     factors = facts.lag_factors or lag_factors(evidence, WITH_FACTORS, {})  # the facts may lack them

@@ -1,98 +1,118 @@
-"""The harms that failed, refused, stale and slow requests make. Those of three times are kept apart:
+"""The harms to a run's requests, which are those that the cells of its periods state. Three times are kept apart:
 
-- *start*: requests failed or were late before the cluster's first answer, as during the first election.
-- *usual*: it came before the first fault, and there is no calm run. If there is one, its harms are the usual ones.
-- any other harm is blamed on a step.
+- *start*: requests failed or were slow before the cluster's first answer, as during the first election.
+- *usual*: the period before the first step. If there is a calm run, its harms are the usual ones instead.
+- any other harm belongs to the step that began its period.
 """
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TypeAlias
+
+import numpy as np
+from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
+from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.harms.severity import worst_first
 from splitbrain.experiments.results.impact import machine_lag
-from splitbrain.experiments.results.impact.joining import joined
-from splitbrain.experiments.results.impact.measure import harm_of
-from splitbrain.experiments.results.impact.outage_parts import outage_parts
-from splitbrain.experiments.results.impact.part import OF_OUTAGES, Part
-from splitbrain.experiments.results.impact.period_parts import parts_of
+from splitbrain.experiments.results.impact.outages import outages_stated_in
+from splitbrain.experiments.results.impact.stated import Stated, stated_in
 from splitbrain.experiments.results.impact.unknown import unknown_harms
-from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
-from splitbrain.experiments.results.periods.marks import Kind
-from splitbrain.experiments.results.periods.run import CountedRun
+from splitbrain.experiments.results.periods.cell import cell_of
+from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
+from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod
 from splitbrain.experiments.results.periods.usual import first_answer_ns
-from splitbrain.experiments.results.store.harms import NO_ROW, AsUsual, Harm, Impact, Slot
+from splitbrain.experiments.results.store.harms import NO_ROW, AsUsual, Impact, Slot, SlowAnswers
 
-
-class _Times(NamedTuple):
-    """The measured time before the first fault, in two spans that may be empty."""
-
-    start: Span  # until the cluster's first answer
-    usual: Span
+_Counts: TypeAlias = Counter[tuple[Slot, str, int]]  # of requests, by their slot, fault and row
 
 
 def harms_of_requests(plan: Plan, evidence: Evidence, usual: Evidence, calm: Evidence | None) -> Impact:
-    """Beside a calm run, what exceeds it before the first fault is a harm too; slowness only if there is no fault."""
-    run = CountedRun(plan, evidence.facts, lambda: evidence, lambda: calm, least_outage_ns=0)
-    facts, times = run.facts, _times_of(run)
-    as_usual, late_times, at_start, before_faults, under_faults = [], [], [], [], []
-    for part in _all_parts(run, times):
-        is_before_faults = part.felt_ns < times.usual.end_ns
-        if part.is_usual:
-            as_usual.append(part)
-        elif machine_lag.is_due_to_lag(part):
-            late_times.append(machine_lag.late_time_of(facts, part))
-        elif is_before_faults and part.slot in OF_OUTAGES and part.span.begin_ns < times.start.end_ns:
-            at_start.append(part)
-        elif is_before_faults and (calm is None or (part.slot == "slow" and facts.faults)):
-            before_faults.append(part)
-        else:
-            under_faults.append(part)
+    """`usual` has the requests without faults."""
+    run = CountedRun(plan, evidence.facts, lambda: evidence, lambda: calm)
+    periods = [RunPeriod(run, spans) for spans in run.spans_by_steps().values()]
+    # If nothing was injected, the run can still differ from its calm run.
+    usual_periods = [] if periods[0].has_steps or (calm and not run.facts.faults) else periods[:1]
+    before_steps, as_usual = _stated_in(usual_periods, is_usual_period=True)
+    under_steps, as_usual_later = _stated_in(periods[len(usual_periods) :], is_usual_period=False)
 
-    def measured(parts: list[Part], within: Span, *, has_rows: bool = False) -> tuple[Harm, ...]:
-        return worst_first(harm_of(run, harm, usual, within=within) for harm in joined(facts, parts, has_rows=has_rows))
+    started_ns = first_answer_ns(evidence)
+    start_harms, usual_harms, harms, late_times = [], [], [], []
+    for stated in (*before_steps, *under_steps):
+        fault, row = _step_of(stated.period)
+        if machine_lag.is_due_to_lag(stated):
+            late_times.append(machine_lag.late_time_of(stated, row))
+        elif not stated.period.has_steps and _is_of_start(stated, started_ns):
+            start_harms.append(stated.harm)
+        elif stated.period not in usual_periods:
+            harms.append(replace(stated.harm, fault=fault, row=row))
+        elif calm is None:
+            usual_harms.append(stated.harm)
+        elif stated.harm.kind != "slow":
+            as_usual[stated.harm.slot, fault, row] += stated.harm.count
 
-    harms = measured(under_faults, facts.span, has_rows=True)
+    unknown = unknown_harms(evidence, usual, harms) if run.facts.faults or calm else ()
     return Impact(
-        harms=(*harms, *(unknown_harms(run.evidence, usual, harms) if facts.faults or calm else ())),
-        usual_harms=() if calm else measured(before_faults, times.usual),
-        start_harms=measured(at_start, facts.span),
-        as_usual=_counts_as_usual(facts, as_usual, disturbed_ns=times.usual.end_ns),
+        harms=(*worst_first(harms), *unknown),
+        usual_harms=worst_first(usual_harms),
+        start_harms=worst_first(start_harms),
+        as_usual=tuple(_as_usual(as_usual + as_usual_later)),
         machine_late=tuple(filter(None, late_times)),
+        slow_answers=tuple(_slow_answers([*before_steps, *under_steps])),
     )
 
 
-def _counts_as_usual(facts: Facts, parts: list[Part], *, disturbed_ns: int) -> tuple[AsUsual, ...]:
-    """How many failed, refused and stale requests these usual parts have under each step."""
-    counts: Counter[tuple[Slot, str, int]] = Counter()
-    for part in parts:
-        if part.felt_ns < disturbed_ns:
-            fault, row = "", NO_ROW
-        else:
-            fault, row = facts.fault_before(part.felt_ns), facts.turns.row_in_force(part.felt_ns)
-        if part.slot != "slow":
-            counts[part.slot, fault, row] += part.marked.tally.hits
-    return tuple(AsUsual(slot=slot, fault=fault, count=count, row=row) for (slot, fault, row), count in counts.items())
+def _stated_in(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> tuple[list[Stated], _Counts]:
+    """The harms that the cells of some periods state, and their shares that are no higher than usual."""
+    stated = list(outages_stated_in(periods))
+    as_usual: _Counts = Counter()
+    for period in periods:
+        cell = cell_of([period], is_usual_period=is_usual_period)
+        stated += stated_in(cell, is_usual_period=is_usual_period)
+        for share in cell.shares:
+            if not share.is_harm:
+                as_usual[share.kind, *_step_of(period)] += share.requests
+    return stated, as_usual
 
 
-def _times_of(run: CountedRun) -> _Times:
-    (begin_ns, end_ns), steps = run.intervals[0]
-    disturbed_ns = end_ns if steps == BEFORE_FAULTS else begin_ns
-    started_ns = min(max(begin_ns, first_answer_ns(run.evidence)), disturbed_ns)
-    return _Times(start=Span(begin_ns, started_ns), usual=Span(started_ns, disturbed_ns))
+def _as_usual(counts: _Counts) -> Iterator[AsUsual]:
+    for (slot, fault, row), count in counts.items():
+        yield AsUsual(slot=slot, fault=fault, count=count, row=row)
 
 
-def _all_parts(run: CountedRun, times: _Times) -> Iterator[Part]:
-    """A slow start explains no stale read and no refusal. Beside a calm run, no answer before a fault is slow."""
-    has_calm = run.calm is not None
-    yield from outage_parts(run, started_ns=times.start.end_ns, disturbed_ns=times.usual.end_ns)
-    yield from parts_of(run, [times.start], OF_OUTAGES, is_compared=False)
-    early_slots: Sequence[Kind] = ["failed"] if has_calm and run.facts.faults else OF_OUTAGES
-    yield from parts_of(run, [times.usual], early_slots, is_compared=has_calm)
-    yield from parts_of(run, times, ["refused", "stale"], is_compared=has_calm)
-    for steps, spans in run.spans_by_steps().items():
-        if steps != BEFORE_FAULTS:
-            yield from parts_of(run, spans, ["failed", "refused", "stale", "slow"], is_compared=True)
+def _step_of(period: RunPeriod) -> tuple[str, int]:
+    """The name of the step that last began or ended as a period began, and the row of the step in force then."""
+    if not period.has_steps:
+        return "", NO_ROW
+    facts, (begin_ns, end_ns) = period.run.facts, period.spans[0]
+    at_ns = min(begin_ns + TOGETHER_NS, end_ns) - 1  # after all changes that began the period
+    return facts.fault_before(at_ns), facts.turns.row_in_force(at_ns)
+
+
+def _is_of_start(stated: Stated, started_ns: int) -> bool:
+    """Whether a harm is over with the cluster's first answer. A slow start explains no stale read and no refusal."""
+    harm = stated.harm
+    if harm.is_total:
+        return harm.spans_ms[-1][0] * 1e6 < started_ns
+    return harm.slot in ("failed", "slow") and harm.count > 0 and bool(stated.requests.due_ns.max() < started_ns)
+
+
+def _slow_answers(all_stated: Sequence[Stated]) -> Iterator[SlowAnswers]:
+    """The limits of the slow answers of each group in each span of a harm."""
+    for harm, _, _, answers in all_stated:
+        if answers is None or not len(answers.due):
+            continue
+        later_begins_ms = [begin_ms for begin_ms, _ in harm.spans_ms[1:]]
+        span_numbers = np.searchsorted(later_begins_ms, answers.counted_ns / 1e6, "right")
+        keys = answers.groups * len(harm.spans_ms) + span_numbers
+        order = keys.argsort(kind="stable")
+        for indexes in np.split(order, np.flatnonzero(np.diff(keys[order])) + 1):
+            alike = answers.at(indexes)
+            yield SlowAnswers(
+                group=int(alike.groups[0]),
+                first_due_ns=int(alike.due_ns.min()),
+                last_due_ns=int(alike.due_ns.max()),
+                first_ended_ns=int(alike.ended_ns.min()),
+                least_wait_ns=int(alike.waits_ns.min()),
+            )

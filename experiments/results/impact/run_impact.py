@@ -10,13 +10,13 @@ from typing import NamedTuple
 import numpy as np
 from msgspec.structs import replace
 
+from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
-from splitbrain.experiments.results.impact.throughput import overall_ops_s
-from splitbrain.experiments.results.periods.requests import requests_as_due
+from splitbrain.experiments.results.periods.requests import STALL_NS, requests_as_due
 from splitbrain.experiments.results.periods.usual import first_answer_ns, undisturbed, with_users_of
 from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, Impact, StepRow
 from splitbrain.experiments.results.store.lag import LagRange
@@ -42,7 +42,7 @@ def impact_of(plan: Plan, evidence: Evidence, calm: Calm | None = None) -> Impac
     usual = undisturbed(with_users_of(evidence.facts, calm.evidence) if calm else evidence)
 
     impact = Impact()
-    if evidence.facts.span.length_ns > 0 and (calm or evidence.facts.faults or _has_harmed_request(evidence)):
+    if evidence.facts.span.length_ns > 0 and (calm or evidence.facts.faults or _may_have_harm(evidence)):
         from splitbrain.experiments.results.impact.request_harms import harms_of_requests  # lazy: a plain run has none
 
         impact = harms_of_requests(plan, evidence, usual, calm.evidence if calm else None)
@@ -64,9 +64,12 @@ def impact_of(plan: Plan, evidence: Evidence, calm: Calm | None = None) -> Impac
     return replace(impact, lagging_users=tuple(lagging))
 
 
-def _has_harmed_request(evidence: Evidence) -> bool:
-    requests = requests_as_due(evidence)
-    return bool((requests.failed + requests.refused + requests.stale + requests.late).any())
+def _may_have_harm(evidence: Evidence) -> bool:
+    """False if the cell of a run without faults can state no harm, since all got a right answer and none stalled."""
+    requests = requests_as_due(evidence).during(evidence.facts.span)
+    is_early = requests.due_ns < first_answer_ns(evidence)  # the usual waits leave these out, so they may stand out
+    is_harmed = requests.failed + requests.refused + requests.stale > 0
+    return bool((is_harmed | is_early | (requests.waits_ns >= STALL_NS)).any())
 
 
 def _with_losses(impact: Impact, facts: Facts, *, has_calm: bool) -> Impact:
@@ -145,8 +148,12 @@ def _median_waits_ms(usual: Evidence) -> Iterator[tuple[UserGroup, float]]:
 def _throughputs_ops_s(usual: Evidence) -> Iterator[tuple[str, float]]:
     """The name of each closed loop that got an answer, with its throughput."""
     for users in filter(usual.facts.is_closed, usual.facts.workloads()):
-        if (rate_ops_s := overall_ops_s(usual, users)) is not None:
-            yield usual.facts.users[min(users)].workload, rate_ops_s
+        indexes = usual.requests.of(users)
+        sent = usual.requests.where(indexes)
+        if sent.answered.any():
+            served = int((sent.answered - usual.refusals()[indexes]).sum())
+            sending_ns = int(sent.ended_ns.max() - sent.due_ns[0]) + usual.facts.step_ns
+            yield usual.facts.users[min(users)].workload, served * SECOND / sending_ns
 
 
 def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:

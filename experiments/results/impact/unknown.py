@@ -17,9 +17,6 @@ from splitbrain.experiments.results.store.harms import Harm
 LEAST_NS = 500_000_000  # a shorter outage or fault may well harm nobody
 LEAST_IN_OUTAGE = 3  # the requests that show users to be unharmed during an outage of the cluster
 LEAST_IN_FAULTS = 5  # and during the faults
-# Without usual requests, the lower quartile of the run's waits stands for the usual wait (`slow_limits.py`). That is
-# wrong if faults cover more than this share of the run.
-MOST_DISTURBED = 0.75
 
 
 class _RiskyTime(NamedTuple):
@@ -89,8 +86,8 @@ def _leaves_to_others(facts: Facts, workload: str, time: _RiskyTime) -> bool:
 
 def _is_unknown(evidence: Evidence, usual: Evidence, users: UserSet, time: _RiskyTime) -> bool:
     """Whether some users sent too little in a time, or sent nothing without faults to compare it with."""
-    if not len(usual.requests.of(users)) and length_ns(time.spans) > MOST_DISTURBED * evidence.facts.span.length_ns:
+    if not len(usual.requests.of(users)):
         return True
     sent = sum(evidence.requests.sizes[evidence.requests.of(users, span)].sum() for span in time.spans)
-    # A closed loop always has requests waiting. If it sends few, it is slow, and its parts show that.
+    # A closed loop always has requests waiting. If it sends few, it is slow, and its cells show that.
     return bool(sent < time.least_requests) and not evidence.facts.is_closed(users)

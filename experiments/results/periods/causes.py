@@ -44,7 +44,7 @@ def cause_in(runs: Sequence[RunLatencies]) -> StatedCause | None:
     """The cause that most runs have. None unless those are at least half of the runs with failed or slow requests."""
     by_run = [(run.period, _failed_or_delayed(run)) for run in runs]
     harmed = [(period, requests) for period, requests in by_run if len(requests.due)]
-    causes = [cause for period, requests in harmed if (cause := _cause_of(period, requests))]
+    causes = [cause for period, requests in harmed if (cause := cause_of(period.run.facts, requests))]
     if not causes:
         return None
     kinds = [without_names(cause) for cause in causes]
@@ -65,28 +65,28 @@ def _failed_or_delayed(run: RunLatencies) -> Requests:
     return requests.where((requests.outages != NO_OUTAGE) | run.is_delayed(requests))
 
 
-def _cause_of(period: RunPeriod, requests: Requests) -> Cause | None:
+def cause_of(facts: Facts, requests: Requests) -> Cause | None:
     """The recorded fact that held for most of these requests, or else the error that most of them got."""
-    facts, least = period.run.facts, MOST_REQUESTS * requests.due.sum()
-    counts = counts_by_cause(facts, requests)
+    least = MOST_REQUESTS * requests.due.sum()
+    counts = _counts_by_cause(facts, requests)
     for cause in counts:
         if requests_with(cause, counts) >= least:
             alike = (other for other in counts if without_names(other) == without_names(cause))
             return replace(cause, servers=tuple(sorted({server for other in alike for server in other.servers})))
 
     failed = requests.where(requests.failed > 0)
-    if count_with_errors(facts, failed, TOO_FEW_REPLICAS) >= least:
+    if _count_with_errors(facts, failed, TOO_FEW_REPLICAS) >= least:
         return Cause(kind="too_few_replicas")
     error = commonest_error(facts, failed)
-    return Cause(kind="error", error=error) if error and count_with_errors(facts, failed, [error]) >= least else None
+    return Cause(kind="error", error=error) if error and _count_with_errors(facts, failed, [error]) >= least else None
 
 
-def counts_by_cause(facts: Facts, requests: Requests) -> dict[Cause, int]:
+def _counts_by_cause(facts: Facts, requests: Requests) -> dict[Cause, int]:
     counts = np.bincount(requests.causes, requests.due)
     return {cause: int(count) for cause, count in zip(facts.causes, counts, strict=False) if cause and count}
 
 
-def count_with_errors(facts: Facts, requests: Requests, errors: Sequence[str]) -> int:
+def _count_with_errors(facts: Facts, requests: Requests, errors: Sequence[str]) -> int:
     return int(requests.due[np.isin(np.array(facts.errors), errors)[requests.errors]].sum())
 
 

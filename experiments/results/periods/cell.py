@@ -61,7 +61,7 @@ class Cell(NamedTuple):
         return [share for share in self.shares if share.kind in kinds and not share.is_usual]
 
     def above_usual(self, kind: Kind) -> list[Share]:
-        return [share for share in self.unusual(kind) if not share.is_below_usual]
+        return [share for share in self.shares if share.kind == kind and share.is_harm]
 
     @property
     def unserved(self) -> int:
@@ -119,7 +119,7 @@ def _without_tail(after_heal: Cell, before: Cell) -> Cell:
 
 
 def _latencies(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> list[RunLatencies]:
-    return [RunLatencies(period, states_all=is_usual_period or not period.run.has_usual) for period in periods]
+    return [RunLatencies(period, is_usual_period=is_usual_period) for period in periods]
 
 
 def _of_answers(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> Cell:

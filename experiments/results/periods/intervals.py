@@ -64,7 +64,8 @@ def intervals_of(facts: Facts, plan: Plan) -> list[Interval]:
     for at_ns, changes in _together(all_changes, begin_ns).items():
         injections.update(change.step for change in changes if change.kind == "begin")
         injections.subtract(change.step for change in changes if change.kind == "heal")
-        steps_by_begin_ns[at_ns] = _steps_after(changes, in_force=frozenset(+injections))
+        injections = +injections  # without the healed steps
+        steps_by_begin_ns[at_ns] = _steps_after(changes, in_force=frozenset(injections))
     ends_ns = [*list(steps_by_begin_ns)[1:], end_ns]
     spans = map(Span, steps_by_begin_ns, ends_ns)
     return [Interval(span, steps) for span, steps in zip(spans, steps_by_begin_ns.values(), strict=True)]

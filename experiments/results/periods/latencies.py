@@ -51,10 +51,9 @@ class Latency(NamedTuple):
 class RunLatencies:
     """Compares the answers of one run's period with the usual ones."""
 
-    def __init__(self, period: RunPeriod, *, states_all: bool) -> None:
-        """With `states_all`, every latency counts as changed: the period is the usual one, or the run has none."""
+    def __init__(self, period: RunPeriod, *, is_usual_period: bool) -> None:
         self.period = period
-        self._states_all = states_all
+        self._states_all = is_usual_period or not period.run.has_usual  # then every latency counts as changed
         self._usual_waits = period.run.usual.waits
 
     @cached_property

@@ -5,13 +5,11 @@ from typing import Literal, NamedTuple, TypeAlias
 
 import numpy as np
 
-from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import Column, Mask
-from splitbrain.experiments.measure.users.spans import without
 from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.chance import ONE_TEST, Tally, is_beyond_chance, pooled
-from splitbrain.experiments.results.periods.requests import Requests
+from splitbrain.experiments.results.periods.requests import STALL_NS, Requests
 from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -20,10 +18,9 @@ Users: TypeAlias = frozenset[UserGroup]
 
 APART = 2  # the shares of some users are stated apart if they differ by this factor, and beyond chance
 QUIET_REQUESTS = 3  # a *quiet* time has no marked request; that is beyond chance (5%) if it should have had so many
-QUIET_GAP_REQUESTS = 15  # the same between two harmed requests, where there are many such times
 LEAST_SLOW_SHARE = 0.03  # fewer slow answers are stated only if one stalled,
 MANY_SLOW = 5  # or if they exceed the usual by so many standard errors, which is much since queues slow many at once
-STALL_NS, STALL_MEDIANS = 100 * MS, 5  # a stall takes this long, and so many times the highest usual median
+STALL_MEDIANS = 5  # a stall takes `STALL_NS`, and so many times the highest usual median
 
 
 class Marked(NamedTuple):
@@ -83,17 +80,6 @@ class Marked(NamedTuple):
         is_quiet_before = share * requests.due[requests.counted_ns < first_ns].sum() >= QUIET_REQUESTS
         is_quiet_after = share * requests.due[requests.counted_ns > last_ns].sum() >= QUIET_REQUESTS
         return Span(first_ns if is_quiet_before else whole.begin_ns, last_ns if is_quiet_after else whole.end_ns)
-
-    def without_quiet_gaps(self, span: Span) -> list[Span]:
-        """A span, divided where a second or more has no marked request, and chance does not explain that."""
-        in_order = self.requests.counted_ns.argsort(kind="stable")
-        counted_ns, due = self.requests.counted_ns[in_order], self.requests.due[in_order]
-        marked = np.flatnonzero(self.counts[in_order])
-        spared = np.diff(due.cumsum()[marked]) - due[marked[1:]]  # between each marked request and the next
-        is_long = np.diff(counted_ns[marked]) >= SECOND
-        shares = self.tally.hits / np.maximum(1, self.tally.total - spared)  # beside each gap
-        gaps = np.flatnonzero(is_long & (shares * spared >= QUIET_GAP_REQUESTS))
-        return without(span, map(Span, counted_ns[marked[gaps] + 1].tolist(), counted_ns[marked[gaps + 1]].tolist()))
 
 
 def counted(kind: Kind, period: RunPeriod, requests: Requests) -> Marked:

@@ -8,9 +8,9 @@ import numpy as np
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.columns import Column
 from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
+from splitbrain.experiments.results.periods.requests import Arrivals
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -38,19 +38,6 @@ class Throughput(NamedTuple):
     lowest_ops_s: float  # in any of the equal slices of about a second into which each span is cut
 
 
-class _Arrivals(NamedTuple):
-    """The answers of a whole run."""
-
-    times_ns: Column
-    counts: Column
-
-    def count_in(self, span: Span) -> int:
-        return int(self.counts[(span.begin_ns <= self.times_ns) & (self.times_ns < span.end_ns)].sum())
-
-    def ops_s(self, span: Span) -> float:
-        return _ops_s(self.count_in(span), span.length_ns)
-
-
 def rates_in(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> list[Rate]:
     """The throughputs of one period over a design's seeds: those that changed, or that have no usual value."""
     closed = [group for group in users_in(periods) if periods[0].run.is_closed(group)]
@@ -68,13 +55,12 @@ def throughputs_in(period: RunPeriod) -> dict[str, Throughput]:
     closed = list(filter(period.run.is_closed, period.run.users))
     throughputs = {}
     for workload in sorted({group.workload for group in closed}):
-        arrivals = _arrivals(period, [group for group in closed if group.workload == workload])
+        arrivals = period.run.arrivals(workload)
         slices_ops_s = []
         for span in period.spans:
             edges_ns = np.linspace(*span, max(1, round(span.length_ns / SECOND)) + 1).astype(np.int64)
-            counts, _ = np.histogram(arrivals.times_ns + 0.5, edges_ns, weights=arrivals.counts)  # none is on an edge
-            slices_ops_s += (counts * SECOND / np.diff(edges_ns)).tolist()
-        answers = arrivals.counts[period.covers(arrivals.times_ns)].sum()
+            slices_ops_s += (arrivals.counts_between(edges_ns) * SECOND / np.diff(edges_ns)).tolist()
+        answers = sum(map(arrivals.count_in, period.spans))
         throughputs[workload] = Throughput(_ops_s(answers, period.length_ns), min(slices_ops_s))
     return throughputs
 
@@ -93,9 +79,9 @@ def _median_of(by_run: Sequence[Rate], period_ms: float) -> Rate:
 
 def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: bool) -> Rate | None:
     """The rate of a clear dip, or else of the whole period; None if it was as usual beside all these users' outages."""
-    usual_ops_s = _usual_ops_s(period, users)
-    arrivals = _arrivals(period, users)
-    answers = arrivals.counts[period.covers(arrivals.times_ns)].sum()
+    usual_ops_s = usual_rate_ops_s(period, users)
+    arrivals = period.run.arrivals(users[0].workload)
+    answers = sum(map(arrivals.count_in, period.spans))
     ops_s = _ops_s(answers, period.length_ns)
     whole = Rate(users[0].workload, ops_s, length_ms=None, lasts_to_end=False)
     if is_usual_period or not period.run.has_usual or not usual_ops_s:
@@ -108,7 +94,7 @@ def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: boo
     low_by_outages_ns = unanswered_ns + 2 * len(outages) * slice_ns  # each makes the slices at both its ends low too
     if len(period.spans) == 1 and length_ns(low_slices) > low_by_outages_ns:
         dip = Span(low_slices[0].begin_ns, low_slices[-1].end_ns)
-        dip_ops_s = arrivals.ops_s(dip)
+        dip_ops_s = _ops_s(arrivals.count_in(dip), dip.length_ns)
         beside_dip_ops_s = _ops_s(answers - arrivals.count_in(dip), period.length_ns - dip.length_ns)
         if dip_ops_s < LOW * beside_dip_ops_s:
             lasts_to_end = dip.end_ns >= period.run.facts.span.end_ns
@@ -117,41 +103,26 @@ def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: boo
     change_ops_s = _ops_s(answers, answered_ns) - usual_ops_s
     if abs(change_ops_s) < LEAST_CHANGE * usual_ops_s or answered_ns < slice_ns:
         return None
-    ends_low = usual_ops_s - arrivals.ops_s(period.run.ending) >= LEAST_CHANGE * usual_ops_s
+    ending = period.run.ending
+    ends_low = usual_ops_s - _ops_s(arrivals.count_in(ending), ending.length_ns) >= LEAST_CHANGE * usual_ops_s
     return whole._replace(lasts_to_end=period.is_last and change_ops_s < 0 and ends_low)
 
 
-def low_time(period: RunPeriod, users: Sequence[UserGroup]) -> Span | None:
-    """The time in a period's only span in which a closed loop had less than `LOW` of its usual throughput."""
-    rate = _rate(period, users, is_usual_period=False)
-    if rate is None or not period.run.has_usual or rate.ops_s >= LOW * _usual_ops_s(period, users):
-        return None
-    return rate.dip or period.spans[0]
-
-
-def _usual_ops_s(period: RunPeriod, users: Sequence[UserGroup]) -> float:
+def usual_rate_ops_s(period: RunPeriod, users: Sequence[UserGroup]) -> float:
     usual = period.run.usual
     return _ops_s(period.of(users, usual.requests).answered.sum(), usual.length_ns)
-
-
-def _arrivals(period: RunPeriod, users: Sequence[UserGroup]) -> _Arrivals:
-    evidence = period.run.evidence
-    answers = evidence.requests.answered - evidence.refusals()
-    is_chosen = (answers > 0) & period.run.is_of(users, evidence.requests.users)
-    return _Arrivals(evidence.requests.ended_ns[is_chosen], answers[is_chosen])
 
 
 def _ops_s(answers: int | np.int64, during_ns: int) -> float:
     return float(answers * SECOND / during_ns) if during_ns else 0.0
 
 
-def _low_slices(span: Span, arrivals: _Arrivals, *, slice_ns: float, usual_ops_s: float) -> list[Span]:
+def _low_slices(span: Span, arrivals: Arrivals, *, slice_ns: float, usual_ops_s: float) -> list[Span]:
     """In order of time. A span that is shorter than one slice has none."""
     edges_ns = np.linspace(*span, int(span.length_ns / slice_ns) + 1).astype(np.int64)
     if len(edges_ns) < 2:
         return []
-    counts, _ = np.histogram(arrivals.times_ns, edges_ns, weights=arrivals.counts)
-    low = np.flatnonzero(counts < LOW * usual_ops_s * np.diff(edges_ns) / SECOND)
+    low = np.flatnonzero(arrivals.counts_between(edges_ns) < LOW * usual_ops_s * np.diff(edges_ns) / SECOND)
     return [Span(int(edges_ns[index]), int(edges_ns[index + 1])) for index in low]
 
 

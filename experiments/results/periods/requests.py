@@ -12,16 +12,17 @@ from typing import NamedTuple
 
 import numpy as np
 
-from splitbrain.actors.settings import SECOND
+from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.percentiles import weighted_percentile
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.columns import Column, Indexes, Mask
 from splitbrain.experiments.measure.users.outages import GroupOutage
 from splitbrain.experiments.results.harms.evidence.classes import classify
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.periods.intervals import Interval
 
 NO_OUTAGE = -1
+STALL_NS = 100 * MS  # no shorter wait is a stall
 
 
 class Requests(NamedTuple):
@@ -37,13 +38,14 @@ class Requests(NamedTuple):
     refused: Column
     answered: Column  # the others
     stale: Column  # of the answered ones
-    late: Column  # of the other answered ones: those beyond their workload's `late_margin`
     errors: Column  # an index into `Facts.errors`
     causes: Column  # an index into `Facts.causes`
     outages: Column  # the index of the first outage in which it waited, or NO_OUTAGE
 
     def where(self, is_chosen: Mask) -> Requests:
-        indexes = is_chosen.nonzero()[0]
+        return self.at(is_chosen.nonzero()[0])
+
+    def at(self, indexes: Indexes) -> Requests:
         return Requests._make(column[indexes] for column in self)
 
     def is_during(self, span: Span) -> Mask:
@@ -73,6 +75,22 @@ class Requests(NamedTuple):
         return weighted_percentile(self.waits_ns, self.due, 10 * percent)
 
 
+class Arrivals:
+    """When some answers of a whole run arrived."""
+
+    def __init__(self, times_ns: Column, counts: Column) -> None:
+        order = times_ns.argsort()
+        self._times_ns = times_ns[order]
+        self._totals = np.r_[0, counts[order].cumsum()]  # before each of those times, and after the last
+
+    def counts_between(self, edges_ns: Column) -> Column:
+        """How many arrived from each edge until just before the next."""
+        return np.diff(self._totals[self._times_ns.searchsorted(edges_ns)])
+
+    def count_in(self, span: Span) -> int:
+        return int(self.counts_between(np.array(span))[0])
+
+
 def concatenated(parts: Iterable[Requests]) -> Requests:
     """The requests of one or more parts."""
     return Requests._make(map(np.concatenate, zip(*parts, strict=True)))
@@ -92,7 +110,6 @@ def requests_as_due(evidence: Evidence) -> Requests:
         refused=classes.refused,
         answered=classes.answered,
         stale=classes.stale,
-        late=classes.slow,
         errors=columns.errors,
         causes=columns.causes,
         outages=np.full(len(columns.users), NO_OUTAGE),

@@ -1,5 +1,6 @@
 """The requests and the outages of one run, and the part of them that counts in a period."""
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property, lru_cache, partial
 from pathlib import Path
@@ -11,15 +12,15 @@ from numpy.typing import NDArray
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.columns import Column, Mask
+from splitbrain.experiments.measure.users.columns import Column, Indexes, Mask
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.outages import GroupOutage
 from splitbrain.experiments.measure.users.spans import clipped, covers, length_ns, union
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
-from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Steps, intervals_of
-from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Requests, measured_requests, requests_as_due
-from splitbrain.experiments.results.periods.usual import Usual, usual_of, with_users_of
+from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Interval, Steps, intervals_of
+from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Arrivals, Requests, measured_requests
+from splitbrain.experiments.results.periods.usual import Usual, usual_of
 from splitbrain.experiments.results.store import StoreError, Summary
 from splitbrain.experiments.results.store.harms import Impact, SpanMs
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -38,16 +39,16 @@ class CountedRun:
         read: Callable[[], Evidence],
         read_calm: Callable[[], Evidence | None] | None = None,
         summary: Summary | None = None,
-        least_outage_ns: int = LEAST_STATED_NS,
     ) -> None:
         """`read` gives its evidence, and `read_calm` that of its calm run. It has no summary until it has harms."""
-        self.plan, self.facts, self.least_outage_ns = plan, facts, least_outage_ns
+        self.plan, self.facts = plan, facts
         self._read, self._read_calm, self._summary = read, read_calm, summary
         self.intervals = intervals_of(facts, plan)
+        self._arrivals: dict[str, Arrivals] = {}  # by workload
 
     def unread(self) -> CountedRun:
         """A copy that holds no requests yet. Those of all runs of a large table would not fit into memory."""
-        return CountedRun(self.plan, self.facts, self._read, self._read_calm, self._summary, self.least_outage_ns)
+        return CountedRun(self.plan, self.facts, self._read, self._read_calm, self._summary)
 
     @property
     def summary(self) -> Summary:
@@ -56,7 +57,7 @@ class CountedRun:
 
     @property
     def impact(self) -> Impact:
-        return self.summary.impact or Impact()
+        return (self._summary.impact if self._summary else None) or Impact()
 
     @cached_property
     def evidence(self) -> Evidence:
@@ -70,16 +71,51 @@ class CountedRun:
     @cached_property
     def outages(self) -> list[GroupOutage]:
         """Those that are long enough to be stated."""
-        return [outage for outage in self.all_outages if outage.span.length_ns >= self.least_outage_ns]
+        return [outage for outage in self.all_outages if outage.span.length_ns >= LEAST_STATED_NS]
 
-    @cached_property
-    def outage_edges_ns(self) -> Column:
-        """Two rows: the beginnings of `outages`, and their ends."""
-        return np.reshape([outage.span for outage in self.outages], (-1, 2)).T
+    def outages_during(self, span: Span) -> list[int]:
+        """The indexes of the `outages` that overlap a span."""
+        numbers: list[int] = []
+        for group in range(len(self.facts.users)):  # those of one group are in order of time, and apart
+            first = bisect_right(self.outages, (group, span.begin_ns), key=lambda out: (out.group, out.span.end_ns))
+            stop = bisect_left(self.outages, (group, span.end_ns), key=lambda out: (out.group, out.span.begin_ns))
+            numbers += range(first, stop)
+        return numbers
 
     @cached_property
     def requests(self) -> Requests:
         return measured_requests(self.evidence, self.intervals, self.outages)
+
+    def requests_in(self, spans: Sequence[Span]) -> Requests:
+        """Those that count in some spans, which are apart. It takes time only for these requests."""
+        order, counted_ns = self._by_counted_time
+        parts = [order[first:stop] for first, stop in counted_ns.searchsorted(np.reshape(spans, (-1, 2))).tolist()]
+        return self.requests.at(np.sort(np.concatenate([order[:0], *parts])))
+
+    @cached_property
+    def _by_counted_time(self) -> tuple[Indexes, Column]:
+        """The indexes of `requests` in the order in which they count, and those times."""
+        order = self.requests.counted_ns.argsort(kind="stable")
+        return order, self.requests.counted_ns[order]
+
+    def arrivals(self, workload: str) -> Arrivals:
+        """The answers to the clients of a closed loop, without refusals."""
+        if workload not in self._arrivals:
+            requests = self.evidence.requests
+            clients = [group for group in self.users if group.workload == workload and self.is_closed(group)]
+            is_chosen = self.is_of(clients, requests.users)
+            answers = requests.answered - self.evidence.refusals()
+            self._arrivals[workload] = Arrivals(requests.ended_ns[is_chosen], answers[is_chosen])
+        return self._arrivals[workload]
+
+    def traffic_share(self, users: Collection[UserGroup]) -> float:
+        """The share of the run's requests that these users sent."""
+        sent = self._sent_by_group
+        return float(sent[[self.facts.users.index(group) for group in users]].sum() / max(1, sent.sum()))
+
+    @cached_property
+    def _sent_by_group(self) -> Column:
+        return np.bincount(self.requests.groups, self.requests.due, len(self.facts.users)).astype(np.int64)
 
     @cached_property
     def users(self) -> tuple[UserGroup, ...]:
@@ -92,14 +128,6 @@ class CountedRun:
     @cached_property
     def usual(self) -> Usual:
         return usual_of(self.evidence, self.calm, has_same_loads=bool(scenario_of(self.plan)))
-
-    @cached_property
-    def before_faults(self) -> Usual:
-        return usual_of(self.evidence, None) if self.calm else self.usual
-
-    @cached_property
-    def calm_requests(self) -> Requests | None:
-        return requests_as_due(with_users_of(self.facts, self.calm)) if self.calm else None
 
     @property
     def has_usual(self) -> bool:
@@ -133,8 +161,12 @@ class CountedRun:
 
     def is_healed(self, span: Span) -> bool:
         """Whether a span lies within an interval that a heal began, and that has no fault."""
-        healed = (interval for interval, steps in self.intervals if steps.healed and not steps.has_fault)
-        return any(interval.begin_ns <= span.begin_ns and span.end_ns <= interval.end_ns for interval in healed)
+        interval, steps = self.interval_at(span.begin_ns)
+        return bool(steps.healed) and not steps.has_fault and span.end_ns <= interval.end_ns
+
+    def interval_at(self, at_ns: int) -> Interval:
+        """The interval of a moment in the measured time."""
+        return self.intervals[bisect_right(self.intervals, at_ns, key=lambda interval: interval.span.begin_ns) - 1]
 
     def spans_by_steps(self) -> dict[Steps, list[Span]]:
         """The run's periods, in the order of their first beginnings."""
@@ -207,7 +239,7 @@ class RunPeriod:
 
     @cached_property
     def requests(self) -> Requests:
-        return self.run.requests.where(self.covers(self.run.requests.counted_ns))
+        return self.run.requests_in(self.spans)
 
     def covers(self, times_ns: Column) -> Mask:
         """Which of some times lie in the period."""
@@ -219,14 +251,18 @@ class RunPeriod:
         return bool(self.covers(np.array([min(max(at_ns, begin_ns), end_ns - 1)]))[0])
 
     @property
+    def has_steps(self) -> bool:
+        """False if it begins before the run's first step."""
+        return self.run.interval_at(self.spans[0].begin_ns).steps != BEFORE_FAULTS
+
+    @property
     def is_last(self) -> bool:
         return self.spans[-1].end_ns >= self.run.facts.span.end_ns
 
     @cached_property
     def pieces(self) -> list[Piece]:
-        begins_ns, ends_ns = self.run.outage_edges_ns
         pieces = []
-        for number in np.flatnonzero((begins_ns < self.spans[-1].end_ns) & (self.spans[0].begin_ns < ends_ns)).tolist():
+        for number in self.run.outages_during(Span(self.spans[0].begin_ns, self.spans[-1].end_ns)):
             group, whole = self.run.outages[number]
             pieces += [Piece(number, self.run.facts.users[group], part, whole) for part in self.parts_of(whole)]
         return pieces
@@ -234,8 +270,7 @@ class RunPeriod:
     @cached_property
     def stated_pieces(self) -> list[Piece]:
         """An outage begins with the last answer, and so may reach a little into the periods beside its own."""
-        long_enough = (piece for piece in self.pieces if piece.whole.length_ns >= LEAST_STATED_NS)
-        return [piece for piece in long_enough if piece.length_ns >= TOGETHER_NS]
+        return [piece for piece in self.pieces if piece.length_ns >= TOGETHER_NS]
 
     def parts_of(self, span: Span) -> list[Span]:
         """The parts of a span that lie in the period."""
@@ -259,10 +294,10 @@ class RunPeriod:
     def is_in(self, pieces: Sequence[Piece]) -> Mask:
         """Which of the period's requests waited in these pieces."""
         # A request and a piece belong together if they have the same outage and the same span of the period.
-        of_requests = self.requests.outages * len(self.spans) + self._spans_at(self.requests.counted_ns)
+        of_requests = self.requests.outages * len(self.spans) + self.spans_at(self.requests.counted_ns)
         numbers = np.array([piece.number for piece in pieces], np.int64)
         begins_ns = np.array([piece.span.begin_ns for piece in pieces], np.int64)
-        of_pieces = numbers * len(self.spans) + self._spans_at(begins_ns)
+        of_pieces = numbers * len(self.spans) + self.spans_at(begins_ns)
         return np.isin(of_requests, of_pieces)
 
     def of(self, users: Collection[UserGroup], requests: Requests) -> Requests:
@@ -271,10 +306,10 @@ class RunPeriod:
 
     def by_span(self, requests: Requests, counts: Column) -> tuple[int, ...]:
         """The sum of a column of some requests in each span of the period."""
-        sums = np.bincount(self._spans_at(requests.counted_ns), counts, len(self.spans))
+        sums = np.bincount(self.spans_at(requests.counted_ns), counts, len(self.spans))
         return tuple(sums.astype(np.int64).tolist())
 
-    def _spans_at(self, times_ns: Column) -> Column:
+    def spans_at(self, times_ns: Column) -> Column:
         """The index of the span in which each time lies."""
         return self._edges_ns.searchsorted(times_ns, "right") // 2
 

@@ -8,6 +8,7 @@ from statistics import median
 from typing import NamedTuple
 
 from splitbrain.actors.settings import MS
+from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY, REFUSED
 from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.cells.medians import median_count
@@ -55,6 +56,10 @@ class Share(NamedTuple):
         return sum(self.counts)
 
     @property
+    def is_harm(self) -> bool:
+        return not (self.is_usual or self.is_below_usual)
+
+    @property
     def is_brief(self) -> bool:
         """Whether all these requests count at about one moment, as those that were under way when a fault began."""
         return self.length_ms < TOGETHER_NS / MS
@@ -70,7 +75,7 @@ def shares_in(runs: Sequence[RunLatencies], *kinds: Kind, is_usual_period: bool)
     periods = [run.period for run in runs]
     shares = []
     for kind in kinds:
-        marked = [_slow(run) if kind == "slow" else _marked(kind, run.period) for run in runs]
+        marked = [marked_in(kind, run) for run in runs]
         if not any(in_run.counts.any() for in_run in marked):
             continue
         is_compared = kind != "slow" and not is_usual_period
@@ -94,15 +99,19 @@ def _beside_usual(share: Share, marked: Sequence[Marked], usual: Sequence[Marked
     )
 
 
-def _marked(kind: Kind, period: RunPeriod) -> Marked:
-    return counted(kind, period, period.beside_outages if kind == "failed" else period.requests)
+def marked_in(kind: Kind, run: RunLatencies) -> Marked:
+    """The requests of one run's period that its shares of this kind count."""
+    if kind == "slow":
+        return _slow(run)
+    return counted(kind, run.period, run.period.beside_outages if kind == "failed" else run.period.requests)
 
 
 def _slow(run: RunLatencies) -> Marked:
     def slow_among(answers: Requests) -> Marked:
         return Marked(run.period, answers, answers.due * run.is_slow(answers))
 
-    return slow_among(run.answers).unless_few(slow_among(run.period.run.usual.requests.answers).tally)
+    slow = slow_among(run.answers)
+    return slow.unless_few(slow_among(run.period.run.usual.requests.answers).tally) if slow.counts.any() else slow
 
 
 def _user_sets(kind: Kind, marked: Sequence[Marked], everyone: Sequence[UserGroup]) -> Iterator[Users]:
@@ -182,15 +191,21 @@ def _median_of(by_run: Sequence[Share], periods: Sequence[RunPeriod]) -> Share:
     )
 
 
+def stated_time(marked: Marked, users: Users) -> list[Span]:
+    """The time of these users' share: its period, without a quiet beginning and end if that has only one span."""
+    period = marked.period
+    if marked.tally.hits < FEW or len(period.spans) > 1:
+        return period.spans
+    return [marked.without_quiet_ends(period.spans[0], period.of(users, period.requests))]
+
+
 def _share_in_run(kind: Kind, marked: Marked, users: Users, regions: dict[str, Users]) -> Share:
     period = marked.period
     is_harmed = marked.counts > 0
     harmed, counts = marked.requests.where(is_harmed), marked.counts[is_harmed]
-    spans = period.spans
-    if marked.tally.hits >= FEW and len(spans) == 1:
-        spans = [marked.without_quiet_ends(spans[0], period.of(users, period.requests))]
-        if length_ns(spans) >= TOGETHER_NS:
-            marked = marked.during(spans[0])
+    spans = stated_time(marked, users)
+    if len(spans) == 1 and length_ns(spans) >= TOGETHER_NS:
+        marked = marked.during(spans[0])
     return Share(
         kind=kind,
         users=users,

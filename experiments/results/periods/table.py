@@ -85,8 +85,9 @@ def period_table(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run] = ())
     occurrences = []
     for index, run in enumerate(counted):
         if run:
+            keys = _match_keys(index, table.matches)
             for steps, spans in run.spans_by_steps().items():
-                occurrences.append(_Occurrence(index, _matched(steps, index, table.matches), spans))
+                occurrences.append(_Occurrence(index, _matched(steps, keys), spans))
     rows = _few_rows(table, counted, occurrences)
     rows += _rows_of_missing_steps(table, rows)
     return table._replace(rows=tuple(sorted(rows, key=lambda row: _begin_ms(table, row))))
@@ -143,13 +144,18 @@ def _varies_with_seed(table: PeriodTable, occurrences: Sequence[_Occurrence]) ->
     return False
 
 
-def _matched(steps: Steps, run_index: int, matches: Mapping[str, Match]) -> Steps:
-    """A run's steps, each under the key of its match."""
+def _match_keys(run_index: int, matches: Mapping[str, Match]) -> dict[str, str]:
+    """By the key of each of a run's steps, that of its match."""
     keys = {}
     for match_key, match in matches.items():
         if run_index in match:
             (step,) = match[run_index].row.steps
             keys[step.key] = match_key
+    return keys
+
+
+def _matched(steps: Steps, keys: Mapping[str, str]) -> Steps:
+    """A run's steps, each under the key of its match."""
 
     def renamed(of_run: Iterable[Step]) -> frozenset[Step]:
         return frozenset(Step(keys[step.key], "", step.load_from_ns) for step in of_run)

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 from typing import NamedTuple
 
+from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
@@ -70,7 +71,7 @@ def gaps_in(period: RunPeriod) -> dict[UserGroup, Gap]:
             since_begin_ms=(_since_begin_ns(pieces) if any(map(_began_earlier, pieces)) else in_period_ns) / 1e6,
             longest_ms=max(piece.length_ns for piece in pieces) / 1e6,
             goes_on=_goes_on(pieces[-1]),
-            lasts_to_end=_lasts_to_end(period, pieces[-1]),
+            lasts_to_end=lasts_to_end(period, pieces[-1]),
         )
     return gaps
 
@@ -137,11 +138,16 @@ def _began_earlier(piece: Piece) -> bool:
     return piece.span.begin_ns - piece.whole.begin_ns >= TOGETHER_NS
 
 
+def stated_span(piece: Piece) -> Span:
+    """The time that a cell gives an outage, up to the end of this piece of it."""
+    return Span(piece.whole.begin_ns, piece.span.end_ns) if _began_earlier(piece) else piece.span
+
+
 def _goes_on(piece: Piece) -> bool:
     return piece.whole.end_ns - piece.span.end_ns >= TOGETHER_NS
 
 
-def _lasts_to_end(period: RunPeriod, piece: Piece) -> bool:
+def lasts_to_end(period: RunPeriod, piece: Piece) -> bool:
     return period.run.facts.span.end_ns - piece.span.end_ns < TOGETHER_NS
 
 
@@ -187,7 +193,7 @@ def _unanswered_of(period: RunPeriod, pieces_by_group: Sequence[list[Piece]]) ->
         longest_ms=longest_ns / 1e6 if has_several else None,
         fills_period=period.length_ns - min(lengths_ns) < TOGETHER_NS * len(period.spans),
         goes_on=any(map(_goes_on, last_pieces)),
-        lasts_to_end=all(_lasts_to_end(period, of_group[-1]) for of_group in pieces_by_group),
+        lasts_to_end=all(lasts_to_end(period, of_group[-1]) for of_group in pieces_by_group),
         is_after_heal=all(period.run.is_healed(piece.whole) for piece in pieces),
         failed=period.by_span(requests, requests.failed),
         waited=int(requests.answered.sum()),

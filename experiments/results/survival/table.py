@@ -64,7 +64,7 @@ class Place(NamedTuple):
             return False
         all_harms = [harm for harms in (*harms_here, *harms_there) for harm in harms]
         # A closed loop sends few requests while it is harmed, each of which takes long, so their count says little.
-        if any(harm.throughput_ops_s is not None for harm in all_harms):
+        if any(harm.is_of_closed_loop for harm in all_harms):
             return True
         # If chance alone divides n harmed requests between two places, this contrast deviates by 1 / sqrt(n).
         here_s, there_s = median(severities_here_s), median(severities_there_s)

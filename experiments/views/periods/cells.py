@@ -107,4 +107,4 @@ def on_lost_requests(
         impact = runs[0].impact
         for harm in impact.usual_harms if is_usual_period else (*impact.usual_harms, *impact.harms):
             if harm.kind not in GRAVE:
-                yield Statement(harm_text(harm, impact.users, is_usual=harm in impact.usual_harms), harm.kind)
+                yield Statement(harm_text(harm, impact.users), harm.kind)

@@ -50,7 +50,6 @@ def test_a_retry_has_its_time_if_all_callers_with_that_timeout_agree(of_workload
     cause = Cause(kind="silent_server", timeout_ms=2_000, has_retry=True)
     text = f"clients wait for a silent server (timeout 2s, {retry})"
     assert cause_text(cause, plan) == text
-    assert cause_text(replace(cause, has_slow_start=True), plan) == f"{text}; then a slow restart"
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,6 @@ from splitbrain.experiments.measure.users.requests import requests_by_group
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.request_causes import causes_of
 from splitbrain.experiments.results.harms.cells.cause_words import outage_text
-from splitbrain.experiments.results.harms.main_cause import main_cause
 from splitbrain.experiments.results.store.harms import Cause
 from splitbrain.experiments.results.upgrade.recording import upgraded_fault
 from tests.support.command import splitbrain as command
@@ -427,8 +426,3 @@ def test_a_start_explains_refusals_while_another_region_works(seen):
         chaos=[{"at": "1s", "for": "1s", "crash": {"nodes": "n2"}}],
     )
     assert run.cause() == Cause(kind="starting", servers=("n2",))
-
-
-def test_a_slow_start_is_named_beside_a_commoner_cause():
-    counts = {Cause(kind="silent_server"): 70, Cause(kind="starting", servers=("n1",)): 30}
-    assert main_cause(counts, 100) == Cause(kind="silent_server", has_slow_start=True)

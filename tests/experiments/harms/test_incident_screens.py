@@ -58,11 +58,10 @@ def test_a_read_of_the_last_write_is_stale_only_in_the_metric(designs, tmp_path)
     assert splitbrain("show", "@last", "--json", store=store).document["metrics"]["stale_reads_share"] > 0
 
 
-def test_failures_that_go_on_through_a_blocked_replacement_stay_with_the_lost_server(tmp_path):
-    """Their error changes once the failure detector has noticed that server."""
+def test_failures_that_go_on_through_a_blocked_replacement_are_a_harm_of_each_period(tmp_path):
     splitbrain("run", write(tmp_path, LOST_ONLY_COPY), store=tmp_path / "runs")
     run = splitbrain("show", "@last", "--json", store=tmp_path / "runs").document
-    assert [harm["fault"] for harm in run["harms"] if harm["kind"] == "failed"] == ["wipe"]
+    assert {harm["fault"] for harm in run["harms"] if harm["kind"] == "failed"} == {"wipe", "replace_node"}
     assert [outage["lasts_to_end"] for outage in run["outages"]] == [True]
 
 

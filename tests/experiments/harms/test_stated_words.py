@@ -19,7 +19,6 @@ from splitbrain.experiments.views.periods.details import first_start_losses
         (Cause(kind="no_leader", is_cut_off=True), "no leader in reach"),
         (Cause(kind="no_server", is_cut_off=True, service="db"), "no server of db in reach"),
         (Cause(kind="too_few_replicas", is_cut_off=True), "too few replicas in reach"),
-        (Cause(kind="no_server", has_slow_start=True), "no server up; then a slow restart"),
         (Cause(kind="no_leader", stalled_leaders=("n1", "n2")), "n1 and n2 stay leaders"),
         (Cause(kind="starting", servers=("n1",)), "n1 is starting"),
     ],

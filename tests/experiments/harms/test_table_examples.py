@@ -17,7 +17,7 @@ from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
-from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
+from splitbrain.experiments.results.store.harms import Impact, InjectedStep, SlowAnswers, StepRow
 from splitbrain.experiments.views.scenarios import row_strips
 from splitbrain.experiments.views.strips import marks
 from splitbrain.experiments.views.tables.layout import wrapped
@@ -84,7 +84,8 @@ def test_each_step_of_a_strip_has_the_mark_of_its_harm():
         request(5, count=4, late=1, stale=2),
         request(7, failed=1),
     )
-    assert marks.marks_of(series_in(made, Impact(), 8), Impact()) == ("·▂sS~s █", {marks.FAILED})
+    impact = Impact(slow_answers=(SlowAnswers(0, 4 * S, 5 * S, first_ended_ns=0, least_wait_ns=0),))
+    assert marks.marks_of(series_in(made, impact, 8), impact) == ("·▂sS~s █", {marks.FAILED})
 
 
 @pytest.mark.parametrize(("has_failures", "in_flight_due_s"), [(True, 2), (False, 1)])

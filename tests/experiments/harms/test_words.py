@@ -8,34 +8,33 @@ from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.cells.words import whom
 
 PAUSES = tuple((at_ms, at_ms + 3_000) for at_ms in (10_000, 20_000, 30_000))
-CLOSED = {"usual_throughput_ops_s": 232.0}
+CLOSED = {"is_of_closed_loop": True}
 
 
 @pytest.mark.parametrize(
     ("one", "text"),
     [
         (
-            harm(seconds=10, who=users("eu"), is_total=True, is_throughout=True),
+            harm(seconds=10, who=users("eu"), is_total=True),
             "no answers in eu for 10 s (200 failed)",
         ),
         (harm(who=users("", "write"), is_total=True, count=2), "no answers to writes for 2 s (2 failed)"),
         (harm(seconds=30, share=0.05), "5% fail for 30 s (90)"),
-        (harm(share=0.98, is_throughout=True), "98% fail throughout (118)"),
+        (harm(share=0.98), "98% fail for 2 s (118)"),
         (harm(who=users("eu", "write"), share=0.4, seconds=9), "40% of writes in eu fail for 9 s (36)"),
         (harm(who=users("eu", "read") + users("us", "write")), "all reads in eu and writes in us fail for 2 s (40)"),
         (harm(seconds=9, spans_ms=PAUSES), "all fail in 3 bursts, 9 s in all (540)"),
-        (harm(share=0.5, lasts_to_end=True), "50% fail to the end (60)"),
+        (harm(share=0.5, lasts_to_end=True), "50% fail for 2 s, to the end (60)"),
         (harm(seconds=0.05, count=3), "3 requests fail"),
         (harm(who=users("", "write"), count=1), "1 write fails"),
         (harm(share=0.4, refused=48, refusal="circuit open"), "40% refused for 2 s (48): circuit open"),
         (
-            harm("slow", who=users("ap"), wait_ms=180, mean_wait_ms=190, longest_wait_ms=360),
-            "all slow in ap for 2 s: mean 190 ms, at most 360 ms",
+            harm("slow", who=users("ap"), wait_ms=180, longest_wait_ms=360),
+            "all slow in ap for 2 s: 180 ms, at most 360 ms",
         ),
         (harm("slow", wait_ms=130, longest_wait_ms=2_600), "all slow for 2 s: 130 ms, at most 2.6 s"),
-        (harm("slow", wait_ms=90, throughput_ops_s=53.0, **CLOSED), "53/s instead of 232/s for 2 s"),
-        (harm(count=4, throughput_ops_s=53.0, **CLOSED), "53/s instead of 232/s for 2 s (4 failed)"),
-        (harm(count=9, share=0.1, throughput_ops_s=240.0, **CLOSED), "9 requests fail for 2 s"),
+        (harm("slow", throughput_ops_s=53.0, usual_throughput_ops_s=232.0, **CLOSED), "53/s instead of 232/s for 2 s"),
+        (harm(count=9, share=0.1, **CLOSED), "9 requests fail for 2 s"),
         (harm("stale", share=0.89, who=users("eu", "read"), seconds=15), "89% of reads stale in eu for 15 s"),
         (harm("stale", count=2, who=users("", "read")), "2 reads stale"),
         (grave("lost", count=3, is_lower_bound=True), "at least 3 writes lost"),
@@ -49,11 +48,6 @@ CLOSED = {"usual_throughput_ops_s": 232.0}
 )
 def test_a_phrase_says_who_how_and_for_how_long(one, text):
     assert harm_text(one, EVERYONE) == text
-
-
-def test_a_design_that_never_answers_is_not_said_to_recover():
-    down = harm(is_total=True, is_throughout=True)
-    assert harm_text(down, EVERYONE, is_usual=True) == "no answers throughout (120 failed)"
 
 
 def test_different_users_never_have_the_same_name():

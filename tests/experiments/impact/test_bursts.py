@@ -1,15 +1,6 @@
 """A harm's spans are the times in which it showed."""
 
-import pytest
 from support.stores.made_periods import Fault, cut, failed, made
-
-
-def test_the_quiet_time_between_two_bursts_is_no_part_of_their_harm():
-    (harm,) = made([Fault("a", 5)], [failed(5, 5.5, every=2), failed(19.5, 20, every=2)]).run.impact.harms
-
-    assert harm.spans_ms == ((5_000, 5_500), (19_500, 20_000))
-    assert harm.share == pytest.approx(0.5, abs=0.05)
-    assert not harm.is_throughout
 
 
 def test_the_seconds_between_rare_failures_are_part_of_their_harm():

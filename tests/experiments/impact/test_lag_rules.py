@@ -50,7 +50,7 @@ def test_the_failures_that_lag_explains_are_counted_in_each_row_but_an_outage_st
 
 @pytest.mark.parametrize(("lag_s", "count"), [(0.004, 0), (0.005, 1)])
 def test_slowness_by_lag_is_mentioned_only_at_twice_the_lag_of_an_idle_machine(lag_s, count):
-    hits = [slow(0, 30, 0.002, every=1), slow(6, 7, 0.008)]
+    hits = [slow(0, 30, 0.002, every=1), slow(6, 7, 0.01)]
     evidence = made([Step(6, 7)], hits, lag_factors={"latency_p50_ms": 1.0})
     evidence.requests.late[:] = 0
     evidence.requests.lag_ns[evidence.requests.waits_ns > ns(0.002)] = ns(lag_s)

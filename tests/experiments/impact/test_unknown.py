@@ -47,10 +47,9 @@ def test_an_outage_of_half_a_second_needs_three_requests_to_be_harmless(sent, le
     assert len(list(unknown_harms(evidence, undisturbed(evidence), []))) == count
 
 
-@pytest.mark.parametrize(("heal_s", "count"), [(22, 0), (23, 1)])
-def test_without_usual_requests_a_quarter_of_the_run_must_be_free_of_faults(heal_s, count):
-    evidence = made([Step(0, heal_s)], [])
-    assert len(list(unknown_harms(evidence, undisturbed(evidence), []))) == count
+@pytest.mark.parametrize("heal_s", [5, 30])
+def test_without_usual_requests_the_harm_is_unknown(heal_s):
+    assert [found.is_unknown for found in impact_of(made([Step(0, heal_s)], [])).harms] == [True]
 
 
 @pytest.mark.parametrize(("idle_s", "has_requests"), [((4, 9), False), ((6, 9), True), ((4, 7), True)])

@@ -31,16 +31,10 @@ def test_stale_reads_at_a_steady_rate_are_one_harm_of_the_whole_run(hit, users, 
     assert (found.users, found.length_ms / 1e3) == (users, pytest.approx(length_s, abs=0.05))
 
 
-@pytest.mark.parametrize(("steps", "lasts_to_end"), [([], True), ([Step(5)], False)])
-def test_a_usual_harm_lasts_to_the_end_only_of_a_run_without_faults(steps, lasts_to_end):
-    (found,) = impact_of(made(steps, [Hit(0, 30, "stale")])).usual_harms
-    assert found.lasts_to_end == lasts_to_end
-
-
 def test_failures_at_their_usual_rate_are_counted_by_step_and_are_no_harm():
     hits = [Hit(0.1, 30, every=25)]
     impact = impact_of(made([Step(5), Step(20)], hits), made([], hits))
-    counts = [(usual.fault, usual.row, usual.count) for usual in impact.as_usual]
+    counts = sorted((usual.fault, usual.row, usual.count) for usual in impact.as_usual)
     assert (impact.harms, counts) == ((), [("", NO_ROW, 10), ("A", 1, 30), ("B", 2, 20)])
 
 
@@ -52,14 +46,6 @@ def test_a_loss_is_usual_if_the_calm_run_lost_about_as_many_of_its_kind(usual, i
     calm = run_impact.Calm(made([], []), harms=(replace(loss, **usual),))
     impact = run_impact.impact_of(plan_with(), made([Step(5)], [], losses=(loss,)), calm)
     assert (impact.usual_harms, impact.harms) == (((loss,), ()) if is_usual else ((), (loss,)))
-
-
-@pytest.mark.parametrize(
-    ("in_calm_run", "count"), [(Hit(6, 8, every=2), 0), (Hit(6, 8, every=10), 1), (Hit(9, 11, every=2), 1)]
-)
-def test_what_the_calm_run_has_at_the_same_time_is_no_harm(in_calm_run, count):
-    calm = made([Step(5, 5)], [in_calm_run])  # as after a change of load
-    assert len(impact_of(made([Step(5)], [Hit(6, 8, every=2)]), calm).harms) == count
 
 
 @pytest.mark.parametrize(("usual", "count"), [([], 1), ([outage(2, 2.04, users=EU)], 0)])

@@ -102,7 +102,7 @@ def uncovered(run):
             problems.append(f"{part} has {excess:.0f} more {kind} from {begin_ms} ms, and harms cover {count}")
     for name, begin_ms in slow_closed_windows(run):
         judged.add("throughput")
-        harms = (one for one in run.impact.harms if one.throughput_ops_s is not None and one.users[0].workload == name)
+        harms = (one for one in run.impact.harms if one.kind in COVERS["slow"] and one.users[0].workload == name)
         if not any(begin < begin_ms + WINDOW_MS and begin_ms < end for one in harms for begin, end in one.spans_ms):
             problems.append(f"{name} gets far fewer answers from {begin_ms} ms")
     return problems, judged

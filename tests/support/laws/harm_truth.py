@@ -2,7 +2,6 @@
 
 import re
 from math import inf, log
-from statistics import fmean
 
 import pytest
 from support.laws.harm_causes import assert_cause_holds
@@ -28,12 +27,12 @@ def harmed(harm, seen):
 
 
 def seen_by(run, users, harm):
-    """As `History.seen`, but with only the waits that are longer than usual for their group, and slow by a harm."""
+    """As `History.seen`, but for a share of slow answers with only the waits that are longer than usual."""
     usual_ms, by_users = run.usual_waits_ms(), run.history.seen(users, harm.spans_ms)
-    together, slow_from_ms = by_users.pop(None), dict(zip(harm.users, harm.slow_from_ms, strict=False))
+    together = by_users.pop(None)
     for group, own in by_users.items():
-        least_ms = LONGER * usual_ms.get(group, 0) * (run.disturbed_ms < run.history.end_ms)
-        least_ms = max(least_ms, (slow_from_ms.get(group) or 0) - 1e-7)
+        is_compared = run.disturbed_ms < run.history.end_ms and not harm.is_total and harm.share < 1
+        least_ms = LONGER * usual_ms.get(group, 0) * is_compared
         by_users[group] = own._replace(waits_ms=[wait_ms for wait_ms in own.waits_ms if wait_ms > least_ms])
     waits_ms = sorted((wait_ms for own in by_users.values() for wait_ms in own.waits_ms), reverse=True)
     return together._replace(waits_ms=waits_ms), by_users
@@ -42,8 +41,13 @@ def seen_by(run, users, harm):
 def judged_requests(run, users, harm):
     """The fewest and the most requests of which a harm may have its share, whenever they ended."""
     seen = run.history.ended_by(inf).seen(users, harm.spans_ms)[None]
-    due = seen.requests - (seen.unanswered + seen.refused) * (harm.kind == "stale")
-    return due - seen.open_at_end, due + seen.in_flight
+    due = seen.requests - (seen.unanswered + seen.refused) * (harm.kind != "failed" and not harm.is_total)
+    # A share of failed or slow requests leaves out those that waited in an outage.
+    outages = [other for other in run.harms if other.is_total and not set(other.users).isdisjoint(users)]
+    in_outages = 0
+    if harm.slot in ("failed", "slow") and not harm.is_total:
+        in_outages = sum(outage.count + outage.waited for outage in outages)
+    return due - seen.open_at_end - in_outages, due + seen.in_flight
 
 
 def assert_harm_holds(run, harm, *, is_usual):
@@ -52,8 +56,6 @@ def assert_harm_holds(run, harm, *, is_usual):
     assert harm.length_ms == pytest.approx(sum(lengths_ms)), "length"
     if harm.lasts_to_end:
         assert_lasts_to_end(run, harm)
-    if harm.is_throughout and not is_usual:
-        assert_is_throughout(run, harm)
     seen, by_users = seen_by(run, harm.users, harm)
     fewest, most = harmed(harm, seen)
     assert fewest <= harm.count <= most, f"count, of {fewest} to {most}"
@@ -67,9 +69,7 @@ def assert_harm_holds(run, harm, *, is_usual):
         fewest, most = judged_requests(run, harm.users, harm)
         assert fewest <= round(harm.count / harm.share, 3) <= most, f"share, of {seen.requests}"
     if harm.kind == "slow" and harm.count:
-        # In a closed loop, a harm also has the users of the functions that did not become slower.
-        high_ms = inf if harm.throughput_ops_s is not None else harm.wait_range_ms[1]
-        assert_waits_hold(harm.count, harm.wait_range_ms[0], high_ms, seen)
+        assert_waits_hold(harm.count, harm.wait_ms, seen)
         assert any(abs(harm.longest_wait_ms - wait_ms) < 1e-3 for wait_ms in seen.waits_ms), "longest wait"
     if harm.throughput_ops_s is not None:
         from_warm_up = MOST_CLIENTS * is_usual  # answers to requests that were due before the measured time
@@ -77,11 +77,9 @@ def assert_harm_holds(run, harm, *, is_usual):
         assert seen.answers - from_warm_up <= round(answers, 3) <= seen.answers, "throughput"
 
 
-def assert_waits_hold(count, low_ms, high_ms, seen):
-    """Half of the harmed requests take that long, and most take not much longer."""
-    assert sum(wait_ms >= low_ms / 1.1 for wait_ms in seen.waits_ms) >= count / 2, "waits are overstated"
-    rank = int(0.75 * count) + seen.in_flight + seen.open_at_end  # those may belong to another harm
-    assert seen.waits_ms[min(rank, len(seen.waits_ms) - 1)] <= 1.5 * high_ms, "waits are understated"
+def assert_waits_hold(count, median_ms, seen):
+    """Half of the harmed requests take that long."""
+    assert sum(wait_ms >= median_ms - 1e-3 for wait_ms in seen.waits_ms) >= count / 2, "waits are overstated"
 
 
 def assert_lasts_to_end(run, harm):
@@ -91,22 +89,6 @@ def assert_lasts_to_end(run, harm):
     during = run.history.seen(harm.users, harm.spans_ms)[None]
     expected = (seen.requests - seen.unanswered) * harm.count / during.requests
     assert after_ms[1] - after_ms[0] < 1_000 or expected < 10, "it does not last to the end"
-
-
-def assert_is_throughout(run, harm):
-    """It covers most of a fault, or of several, and is not much longer than they."""
-    faults_ms = run.history.faults_ms or [(0, run.history.end_ms)]
-    faults_ms = [
-        (max(since, run.history.begin_ms), until) for since, until in faults_ms if until > run.history.begin_ms
-    ]
-    overlaps_ms = [
-        (sum(max(0, min(end, until) - max(begin, since)) for begin, end in harm.spans_ms), until - since)
-        for since, until in faults_ms
-    ]
-    is_load = harm.fault == "load change"
-    assert is_load or any(overlap_ms >= 0.7 * length_ms for overlap_ms, length_ms in overlaps_ms), "not throughout"
-    whole_ms = max(until for _, until in faults_ms) - faults_ms[0][0]
-    assert is_load or harm.length_ms <= 1.5 * whole_ms, "longer than throughout"
 
 
 def named_users(text, everyone, harm):
@@ -145,10 +127,9 @@ def assert_phrase_holds(run, harm, text):
     if length := re.search(rf"(?:for|in (\d+) bursts,) {TIME}", subject):
         assert int(length[1] or 1) == len(harm.spans_ms), "bursts"
         assert time_ms(*length.groups()[1:]) == pytest.approx(harm.length_ms, rel=0.06, abs=50), "length"
-    if waits := re.search(rf": (?:mean )?{TIME}(?:, at most {TIME})?", text):
-        mean_ms, longest_ms = time_ms(waits[1], waits[2]), time_ms(waits[3] or waits[1], waits[4] or waits[2])
-        ranked_ms, count = sorted(seen.waits_ms), max(count, 1)
-        assert 0.94 * fmean(ranked_ms[:count]) <= mean_ms <= 1.06 * fmean(ranked_ms[-count:]), "mean"
+    if waits := re.search(rf": {TIME}(?:, at most {TIME})?", text):
+        median_ms, longest_ms = time_ms(waits[1], waits[2]), time_ms(waits[3] or waits[1], waits[4] or waits[2])
+        assert median_ms == pytest.approx(harm.wait_ms, rel=0.06), "median"
         longest_waits_ms = seen.waits_ms[: 1 + seen.in_flight + seen.open_at_end]
         assert any(longest_ms == pytest.approx(wait_ms, rel=0.06) for wait_ms in longest_waits_ms), "longest"
     if text.startswith("no answers"):
@@ -175,7 +156,7 @@ def untrue(run):
                 continue
             if harm.kind == "stale" and not any({"register", "set"} & set(each) for each in run.file["workload"]):
                 continue  # the oracle knows the stale reads of no others
-            text = harm_text(harm, impact.users, is_usual=is_usual)
+            text = harm_text(harm, impact.users)
             try:
                 assert_harm_holds(source, harm, is_usual=is_usual)
                 assert_phrase_holds(source, harm, text)

@@ -3,6 +3,7 @@
 from copy import deepcopy
 
 from support.laws.experiment import require
+from support.laws.harm_agreement import disagreements, harms_of_requests
 from support.laws.harm_causes import assert_outage_holds, assert_short_keys_are_not_served
 from support.laws.harm_cells import lost_throughput_drawn_as_fine, misplaced_rows, unstated_outages
 from support.laws.harm_counterfactual import added_harms, misattributed
@@ -35,6 +36,13 @@ def counted(seed, store, draw=draw_faulty_file):
     cases = {"start": impact.start_harms, "as usual": impact.as_usual, "lost": lost(run)}
     cases["total"] = any(harm.is_total for harm in impact.harms)
     return {slot for slot, *_ in harmed_requests(run)} | {case for case, occurs in cases.items() if occurs}
+
+
+def agreed(seed, store, draw=draw_faulty_file):
+    run = ran(draw(seed), store)
+    problems = list(disagreements(run))
+    require(not problems, "\n".join(problems), run.file)
+    return {"total" if harm.is_total else harm.slot if harm.count else "rate" for harm in harms_of_requests(run)}
 
 
 def proven(seed, store):

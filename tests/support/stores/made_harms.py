@@ -22,7 +22,7 @@ def users(region="", function=""):
 
 def harm(kind="failed", seconds=2.0, share=1.0, who=EVERYONE, wait_ms=None, **more):
     traffic = len(who) / len(EVERYONE)
-    waits = {"wait_ms": wait_ms, "wait_range_ms": (wait_ms, wait_ms), "longest_wait_ms": wait_ms, "usual_wait_ms": 2}
+    waits = {"wait_ms": wait_ms, "longest_wait_ms": wait_ms, "usual_wait_ms": 2}
     usual = {
         "spans_ms": ((7_000, 7_000 + 1_000 * seconds),),
         "cause": None,

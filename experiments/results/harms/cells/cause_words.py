@@ -2,8 +2,6 @@
 
 from collections.abc import Sequence
 
-from msgspec.structs import replace
-
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, to_the_end
@@ -16,8 +14,6 @@ MOST_REQUESTS = 2 / 3  # a cause is stated only if it held for this share of the
 
 def cause_text(cause: Cause, plan: Plan | None = None) -> str:
     """`n1 is saturated`, `too few replicas`. The `plan` of its run has the time of a retry."""
-    if cause.has_slow_start:
-        return f"{cause_text(replace(cause, has_slow_start=False), plan)}; then a slow restart"
     of_service = f" of {cause.service}" if cause.service else ""
     match cause.kind:
         case "no_leader" | "no_server" | "too_few_replicas" if cause.is_cut_off:

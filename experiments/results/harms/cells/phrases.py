@@ -8,41 +8,33 @@ from collections.abc import Collection
 from splitbrain.experiments.results.harms.cells.user_names import singular
 from splitbrain.experiments.results.harms.cells.words import FEW, Whom, readers_of, some, spaced, to_the_end, whom
 from splitbrain.experiments.results.harms.severity import GRAVE
-from splitbrain.experiments.results.store.harms import LESS_THROUGHPUT, Harm
+from splitbrain.experiments.results.store.harms import Harm
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import ROUGH, number_text, share_text, time_text
 from splitbrain.experiments.text.plurals import counted
 
 
-def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = False) -> str:
-    """The phrase for one harm, with its details.
-
-    Args:
-        everyone: all users of the run, from whom the phrase tells the harmed ones.
-        is_usual: the harm needs no fault, so `throughout` already means to the end.
-    """
+def harm_text(harm: Harm, everyone: Collection[UserGroup]) -> str:
+    """The phrase for one harm, with its details. It tells the harmed users from `everyone`, all users of the run."""
     if harm.kind in GRAVE:
         return grave_text(harm)  # `24 writes lost`
     named = readers_of(harm.users, everyone) if harm.kind == "stale" else whom(harm.users, everyone)
     if harm.is_unknown:
         return f"too few {named.requests or 'requests'} to tell"
-    when = _time_text(harm, is_usual=is_usual)
-    if harm.is_total and harm.slot != "refused":
+    when = _time_text(harm)
+    if harm.is_total:
         waited = f"; {harm.waited:,} slow" if harm.waited else ""
-        return spaced("no answers", named.as_receivers, when, f"({harm.count:,} {harm.slot}{waited})")
+        counts = f"({harm.count:,} {harm.kind}{waited})" if harm.count else ""
+        return spaced("no answers", named.as_receivers, when, counts)
+    if harm.throughput_ops_s is not None:
+        rates = f"{number_text(harm.throughput_ops_s)}/s instead of {number_text(harm.usual_throughput_ops_s or 0)}/s"
+        return spaced(rates, named.after_noun, when)  # `53/s instead of 232/s for 2 s`
 
-    if _has_less_throughput(harm):
-        rate, usual_rate = harm.throughput_ops_s or 0, harm.usual_throughput_ops_s or 0
-        rates = f"{number_text(rate)}/s instead of {number_text(usual_rate)}/s"
-        text = spaced(rates, named.after_noun, when)  # `53/s instead of 232/s for 2 s`
-        if harm.kind == "failed":
-            text += f" ({harm.count:,} {harm.slot})"
-    else:
-        text = _requests_text(harm, named, when)
-        if harm.kind == "slow":
-            text += f": {_latencies_text(harm)}"
-        elif harm.kind == "failed" and not _is_stated_as_count(harm):
-            text += f" ({harm.count:,})"  # `5% fail for 30 s (90)`
+    text = _requests_text(harm, named, when)
+    if harm.kind == "slow":
+        text += f": {_latencies_text(harm)}"
+    elif harm.kind == "failed" and not _is_stated_as_count(harm):
+        text += f" ({harm.count:,})"  # `5% fail for 30 s (90)`
     if harm.slot == "refused":
         text += f": {harm.refusal}"  # `40% refused for 2 s (48): circuit open`
     return text
@@ -76,21 +68,13 @@ def _loss_text(harm: Harm) -> str:
     return f"{items} overwritten concurrently" if harm.is_overwritten else f"{items} lost"
 
 
-def _has_less_throughput(harm: Harm) -> bool:
-    """Whether a harm cost a closed loop so much throughput that its phrase states the rates."""
-    if harm.usual_throughput_ops_s is None:  # an open loop
-        return False
-    return (harm.throughput_ops_s or 0) < LESS_THROUGHPUT * harm.usual_throughput_ops_s
-
-
 def _is_stated_as_count(harm: Harm) -> bool:
-    """In a closed loop, a harm's share is one of the clients' time, and would be misread as one of their requests."""
-    is_closed_loop = harm.throughput_ops_s is not None
-    return harm.count < FEW or is_closed_loop
+    """The share of a closed loop's failures is one of its time, and would be misread as one of its requests."""
+    return harm.count < FEW or (harm.is_of_closed_loop and harm.kind == "failed")
 
 
 def _requests_text(harm: Harm, named: Whom, when: str) -> str:
-    """The harmed requests: `23% of writes in eu fail for 9 s`, `all slow in ap throughout`, `2 reads stale`."""
+    """The harmed requests: `23% of writes in eu fail for 9 s`, `all slow in ap for 5 s`, `2 reads stale`."""
     requests, where = named
     share = "all" if harm.share == 1 else share_text(harm.share or 0)
     if harm.count == 1:
@@ -108,15 +92,8 @@ def _requests_text(harm: Harm, named: Whom, when: str) -> str:
     return f"{text} {when}"
 
 
-def _time_text(harm: Harm, *, is_usual: bool) -> str:
-    """How long a harm lasted: `throughout`, `to the end`, `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
-    if harm.is_throughout and is_usual:
-        return "throughout"
-    if not harm.is_total:  # the length of a total outage is its main number
-        if harm.lasts_to_end and harm.bursts == 1:
-            return "to the end"
-        if harm.is_throughout and not harm.lasts_to_end:
-            return "throughout"
+def _time_text(harm: Harm) -> str:
+    """How long a harm lasted: `for 2 s`, or `in 3 bursts, 4.8 s in all, to the end`."""
     length = time_text(harm.length_ms or 0, ROUGH)
     text = f"in {harm.bursts:,} bursts, {length} in all" if harm.bursts > 1 else f"for {length}"
     return text + to_the_end(harm.lasts_to_end)
@@ -130,11 +107,6 @@ def _verb(harm: Harm) -> str:
 
 
 def _latencies_text(harm: Harm) -> str:
-    """`mean 180 ms, at most 360 ms`. A harm without a mean has its median there."""
-    typical = time_text(harm.mean_wait_ms or harm.wait_ms or 0)
-    longest = time_text(harm.longest_wait_ms or 0)
-    if typical == longest:
-        return longest
-    if harm.mean_wait_ms:
-        return f"mean {typical}, at most {longest}"
-    return f"{typical}, at most {longest}"
+    """The median and the longest wait: `180 ms, at most 360 ms`."""
+    typical, longest = time_text(harm.wait_ms or 0), time_text(harm.longest_wait_ms or 0)
+    return longest if typical == longest else f"{typical}, at most {longest}"

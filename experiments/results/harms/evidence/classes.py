@@ -7,7 +7,7 @@ import numpy as np
 
 from splitbrain.experiments.measure.users.columns import Column, Mask, RequestColumns
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
-from splitbrain.experiments.results.store.harms import Harm
+from splitbrain.experiments.results.store.harms import SlowAnswers
 
 
 class Classes(NamedTuple):
@@ -29,20 +29,14 @@ class Classes(NamedTuple):
         return self.failed + self.refused + self.answered
 
 
-def classify(evidence: Evidence, harms: Iterable[Harm] = ()) -> Classes:
+def classify(evidence: Evidence, slow_answers: Iterable[SlowAnswers] | None = None) -> Classes:
     """The classes of the requests at each index.
 
-    An answer is slow if it exceeds its workload's `late_margin`, or belongs to a slowdown among `harms`.
+    Args:
+        slow_answers: those that the run's cells state. By default, those beyond their `late_margin` are slow.
     """
-    facts, requests = evidence
-    is_slow = requests.late > 0
-    for harm in harms:
-        # Only a slowdown has `slow_from_ms`: for each group of its users, the least wait that is slow.
-        for group, limit_ms in zip(harm.users, harm.slow_from_ms, strict=False):
-            if limit_ms is not None:
-                of_group = requests.of(frozenset([facts.users.index(group)]))
-                over_limit = of_group[requests.waits_ns[of_group] / 1e6 >= limit_ms]
-                is_slow[over_limit] |= is_during(harm, requests.where(over_limit))
+    requests = evidence.requests
+    is_slow = requests.late > 0 if slow_answers is None else _is_among(slow_answers, requests)
     refused = evidence.refusals()
     stale = np.minimum(requests.stale, requests.answered - refused)
     fresh = requests.answered - refused - stale
@@ -52,10 +46,11 @@ def classify(evidence: Evidence, harms: Iterable[Harm] = ()) -> Classes:
     )
 
 
-def is_during(harm: Harm, requests: RequestColumns) -> Mask:
-    """The requests that were due in a harm's spans, or in flight as one began."""
-    begins_ns, ends_ns = np.rint(np.reshape(harm.spans_ms, (-1, 2)).T * 1e6)
-    # A request meets a span if more spans have begun than have ended.
-    spans_begun = begins_ns.searchsorted(requests.ended_ns, "right")
-    spans_ended = ends_ns.searchsorted(requests.due_ns, "right")
-    return np.asarray(spans_begun > spans_ended)
+def _is_among(slow_answers: Iterable[SlowAnswers], requests: RequestColumns) -> Mask:
+    is_among = np.zeros(len(requests.due_ns), bool)
+    for slow in slow_answers:
+        during = slice(*requests.due_ns.searchsorted([slow.first_due_ns, slow.last_due_ns + 1]))
+        due = requests.where(during)
+        has_waited = (due.ended_ns >= slow.first_ended_ns) & (due.waits_ns >= slow.least_wait_ns)
+        is_among[during] |= (due.users == slow.group) & has_waited
+    return is_among

@@ -1,15 +1,16 @@
 """The plain counts of a whole run, which are the columns of `why`. They take no account of steps or periods."""
 
 from collections.abc import Iterator, Mapping
-from math import sqrt
-from typing import Literal, NamedTuple
+from math import inf, sqrt
+from typing import Literal, NamedTuple, TypeAlias
+
+import numpy as np
 
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.spans import length_ns
 from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.cells.words import FEW, whom
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.impact.slow_limits import Limits, is_slow
 from splitbrain.experiments.results.periods.latencies import slow_from_ns
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import CountedRun
@@ -21,6 +22,8 @@ from splitbrain.experiments.views.periods.final_state import CAME_BACK, came_bac
 ABOUT = 0.05  # two values differ only by more than this share of the higher
 LEAST_TIME_MS = 100  # and two times without answers only by more than this
 WAITS_APART = 1.25  # the factor by which two waits differ
+
+Limits: TypeAlias = Mapping[UserGroup, float]  # the wait in ns from which an answer is slow
 
 
 class Column(NamedTuple):
@@ -83,7 +86,7 @@ def counts_of(run: Run, counted: CountedRun | None, limits_ns: Limits) -> Counts
     if counted is None:
         return Counts(dict(_of_the_end(run)))
     users, requests = counted.facts.users, counted.requests
-    is_over_limit = is_slow(counted, requests, limits_ns)
+    is_over_limit = requests.waits_ns >= np.array([limits_ns.get(group, inf) for group in users])[requests.groups]
     is_delivery = counted.is_of([group for group in users if group.function == DELIVERY], requests.groups)
     is_closed = counted.is_of(list(filter(counted.is_closed, users)), requests.groups)
     of_clients = requests.where(~is_delivery)

@@ -1,4 +1,4 @@
-"""Which parts are one harm, and to which step it belongs, on evidence that is written out by hand."""
+"""To which step a harm belongs, on evidence that is written out by hand."""
 
 import pytest
 from support.stores.made_evidence import (
@@ -25,19 +25,7 @@ def harms_of(steps, hits):
 @pytest.mark.parametrize(
     "hits",
     [
-        pytest.param([Hit(5, 20)], id="failures"),
-        pytest.param([Hit(5, 10, every=5), Hit(10, 20, every=3)], id="less than twice the share"),
-        pytest.param([Hit(5, 20, "stale")], id="stale reads"),
-        pytest.param([slow(5, 10, 0.05, every=1), slow(10, 20, 0.06, every=1)], id="like waits"),
-    ],
-)
-def test_a_harm_goes_on_at_a_like_level(hits):
-    assert harms_of(TWO_STEPS, hits) == [("A", [(5, 20)])]
-
-
-@pytest.mark.parametrize(
-    "hits",
-    [
+        pytest.param([Hit(5, 20)], id="the same share"),
         pytest.param([Hit(5, 10, every=11), Hit(10, 20)], id="a higher share"),
         pytest.param([Hit(5, 10), Hit(10, 20, every=11)], id="a lower share"),
         pytest.param([slow(5, 10, 0.03, every=1), slow(10, 20, 0.09, every=1)], id="longer waits"),
@@ -45,17 +33,8 @@ def test_a_harm_goes_on_at_a_like_level(hits):
         pytest.param([Hit(5, 10, "stale"), Hit(10, 20)], id="another kind"),
     ],
 )
-def test_another_level_is_a_new_harm_of_the_step_in_force(hits):
+def test_each_period_has_its_own_harms(hits):
     assert harms_of(TWO_STEPS, hits) == [("A", [(5, 10)]), ("B", [(10, 20)])]
-
-
-def test_a_harm_does_not_go_on_after_a_break():
-    assert harms_of(TWO_STEPS, [Hit(5, 8), Hit(10, 20)]) == [("A", [(5, 8)]), ("B", [(10, 20)])]
-
-
-def test_a_harm_that_returns_to_its_level_has_a_further_span():
-    hits = [Hit(5, 10, every=11), Hit(10, 15), Hit(15, 20, every=11)]
-    assert harms_of([Step(5, 20), Step(10, 15)], hits) == [("A", [(5, 10), (15, 20)]), ("B", [(10, 15)])]
 
 
 @pytest.mark.parametrize("steps", [TWO_STEPS, [Step(5, 9), Step(8, 18)], [Step(5, 7), Step(9, 11), Step(13, 13)]])
@@ -81,7 +60,7 @@ def test_after_a_heal_a_harm_belongs_to_the_step_that_is_still_in_force(steps, s
 
 def test_after_all_heals_a_harm_belongs_to_the_step_that_was_healed_last():
     (harm,) = impact_of(made([Step(5, 12), Step(6, 8)], [outage(12, 14)])).harms
-    assert (harm.row, harm.follows_heal, harm.is_after_heal) == (1, True, True)
+    assert harm.row == 1
 
 
 def test_the_fault_of_a_harm_is_the_step_that_last_began_or_ended():

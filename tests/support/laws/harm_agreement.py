@@ -1,0 +1,125 @@
+"""The law Agreed: a run's harms are what the cells of its periods state, and its strips mark what those call slow."""
+
+from collections import Counter
+
+import numpy as np
+import pytest
+
+from splitbrain.experiments.results.harms.evidence.classes import classify
+from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.harms.series import series_in
+from splitbrain.experiments.results.periods.cell import cell_of
+from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
+from splitbrain.experiments.results.periods.latencies import RunLatencies
+from splitbrain.experiments.results.periods.run import RunPeriod, RunReader
+from splitbrain.experiments.results.periods.shares import marked_in
+from splitbrain.experiments.results.periods.unanswered import gaps_in
+from splitbrain.experiments.views.strips.marks import FINE, IDLE, marks_of
+
+SLIVER_MS = 150  # an outage may reach so far into the period before it; only a later cell adds that to its length
+STEPS = 50
+
+
+def cells_under_steps(run):
+    """The run as periods count it, and the cell of each period after its first step."""
+    runs = [Run(stored.plan, stored.summary) for stored in (run, run.calm) if stored]
+    counted = RunReader(runs).read(runs[0])
+    periods = [RunPeriod(counted, spans) for steps, spans in counted.spans_by_steps().items() if steps != BEFORE_FAULTS]
+    return counted, [cell_of([period], is_usual_period=False) for period in periods]
+
+
+def harms_of_requests(run):
+    return [harm for harm in run.impact.harms if harm.kind in ("failed", "stale", "slow") and not harm.is_unknown]
+
+
+def unlike_shares(run, cells):
+    """Each unusual share is a harm with its users and its count. All other such harms are raised latencies."""
+    shares = [share for cell in cells for share in cell.shares if not share.is_usual and not share.is_below_usual]
+    harms = [harm for harm in harms_of_requests(run) if not harm.is_total and harm.throughput_ops_s is None]
+    raised_users = []
+    for harm in harms:
+        stated = (harm.slot, set(harm.users), harm.count)
+        share = next((share for share in shares if (share.kind, share.users, share.requests) == stated), None)
+        if share is None and harm.kind == "slow":
+            raised_users += harm.users
+        elif share is None:
+            yield f"no cell states {harm}"
+        else:
+            shares.remove(share)
+            is_alike = (harm.share, harm.length_ms) == pytest.approx((share.share, share.length_ms), abs=1e-5)
+            if not is_alike and not share.is_only_counted:
+                yield f"{harm} has another share or length than {share}"
+    if shares:
+        yield f"{shares} are no harms"
+    in_cells = [group for cell in cells for latency in cell.latencies for group in latency.raised_users]
+    if sorted(raised_users) != sorted(in_cells):
+        yield f"the latency of {in_cells} rose, and the harms have {raised_users}"
+
+
+def unlike_rates(run, counted, cells):
+    in_harms = [harm.throughput_ops_s for harm in harms_of_requests(run) if harm.throughput_ops_s is not None]
+    rates = [rate for cell in cells for rate in cell.rates]
+    if Counter(in_harms) - Counter(rate.ops_s for rate in rates):
+        yield f"the harms have the rates {in_harms}, and the cells {rates}"
+    for rate in rates if counted.has_usual else ():
+        if rate.ops_s < 0.8 * run.impact.usual_throughputs_ops_s.get(rate.workload, 0) and rate.ops_s not in in_harms:
+            yield f"{rate} is no harm"
+
+
+def unlike_outages(run, counted, cells):
+    """Each group is without answers for as long in its harms as in its cells, and as many requests fail or wait."""
+    outages = [harm for harm in harms_of_requests(run) if harm.is_total]
+    times = [time for cell in cells for time in cell.unanswered]
+    failed = sum(harm.count for harm in outages if harm.kind == "failed")
+    waited = sum(harm.waited if harm.kind == "failed" else harm.count for harm in outages)
+    if (failed, waited) != (sum(sum(time.failed) for time in times), sum(time.waited for time in times)):
+        yield f"the outages {outages} count other requests than {times}"
+    gaps_by_cell = [gaps_in(cell.periods[0]) for cell in cells]
+    for group in counted.users:
+        of_group = [harm for harm in outages if group in harm.users]
+        stated_ms = sum(gaps[group].length_ms for gaps in gaps_by_cell if group in gaps)
+        excess_ms = sum(harm.length_ms for harm in of_group) - stated_ms
+        if not -1e-3 <= excess_ms <= SLIVER_MS * sum(harm.bursts for harm in of_group):
+            yield f"{group} has no answers for {stated_ms} ms in its cells, and the harms {of_group}"
+
+
+def _slow_in(cell):
+    """The answers that a cell calls slow or raised, or that waited out its outages."""
+    (period,) = cell.periods
+    latencies = RunLatencies(period, is_usual_period=False)
+    yield marked_in("slow", latencies).harmed
+    yield period.requests.where(period.is_in(period.stated_pieces)).answers
+    for latency in cell.latencies:
+        yield period.of(latency.raised_users, latencies.answers)
+
+
+def unlike_strips(run, counted, cells):
+    """Strips mark just the slow answers of the cells, and none is fine for users who have a harm."""
+    requests, classes = counted.evidence.requests, classify(counted.evidence, run.impact.slow_answers)
+    stated = set()
+    for cell in cells:
+        for answers in _slow_in(cell):
+            fresh = answers.where(answers.stale == 0)
+            stated.update(zip(fresh.groups.tolist(), fresh.due_ns.tolist(), fresh.waits_ns.tolist(), strict=True))
+    slow = requests.where(classes.slow > 0)
+    marked = set(zip(slow.users.tolist(), slow.due_ns.tolist(), slow.waits_ns.tolist(), strict=True))
+    if stated - marked:
+        yield f"{len(stated - marked)} slow answers are drawn as fine"
+    # Of two requests that are in flight as a period begins, the later may count before it, and the earlier in it.
+    edges_ns = np.array([interval.span.begin_ns for interval in counted.intervals[1:]])
+    for _, due_ns, wait_ns in marked - stated if len(edges_ns) else ():
+        if due_ns >= edges_ns[0] and not ((due_ns <= edges_ns) & (edges_ns < due_ns + wait_ns)).any():
+            yield f"the answer that was due at {due_ns} ns is drawn as slow"
+
+    series = series_in(counted.evidence, run.impact, STEPS)
+    for harm in harms_of_requests(run):
+        marks, _ = marks_of(series, run.impact, map(counted.facts.users.index, harm.users))
+        if (harm.count or harm.throughput_ops_s is not None) and not marks.strip(FINE + IDLE):
+            yield f"the strip is fine under {harm}"
+
+
+def disagreements(run):
+    counted, cells = cells_under_steps(run)
+    yield from unlike_shares(run, cells)
+    for law in (unlike_rates, unlike_outages, unlike_strips):
+        yield from law(run, counted, cells)
