@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.impact.stated import Stated, harm_in, with_requests
+from splitbrain.experiments.results.periods.latencies import SLOW_MEDIANS
 from splitbrain.experiments.results.periods.marks import Users
 from splitbrain.experiments.results.periods.requests import Requests, concatenated
 from splitbrain.experiments.results.periods.run import Piece, RunPeriod
@@ -79,4 +80,6 @@ def _stated(period: RunPeriod, users: Users, outages: Sequence[_Outage], request
         waited=int(answers.due.sum()) if has_failed else 0,
         lasts_to_end=lasts_to_end(period, outages[-1].last),
     )
+    if has_failed:  # then the answer that ends the outage may have come as fast as ever
+        answers = answers.where(answers.waits_ns >= SLOW_MEDIANS * period.run.usual_p50s_ns(answers))
     return Stated(harm, period, harmed, slow_answers=answers)

@@ -87,7 +87,8 @@ def _step_of(period: RunPeriod) -> tuple[str, int]:
         return "", NO_ROW
     facts, (begin_ns, end_ns) = period.run.facts, period.spans[0]
     at_ns = min(begin_ns + TOGETHER_NS, end_ns) - 1  # after all changes that began the period
-    return facts.fault_before(at_ns), facts.turns.row_in_force(at_ns)
+    is_any_in_force = period.run.interval_at(at_ns).steps.in_force
+    return facts.fault_before(at_ns), facts.turns.row_in_force(at_ns) if is_any_in_force else facts.turns.row_at(at_ns)
 
 
 def _is_of_start(stated: Stated, started_ns: int) -> bool:

@@ -67,9 +67,12 @@ def impact_of(plan: Plan, evidence: Evidence, calm: Calm | None = None) -> Impac
 def _may_have_harm(evidence: Evidence) -> bool:
     """False if the cell of a run without faults can state no harm, since all got a right answer and none stalled."""
     requests = requests_as_due(evidence).during(evidence.facts.span)
+    if (requests.failed + requests.refused + requests.stale).any():
+        return True
+    if requests.due.sum() <= 1 and not evidence.facts.closed_loops:  # one answer is its own median, and no outage
+        return False
     is_early = requests.due_ns < first_answer_ns(evidence)  # the usual waits leave these out, so they may stand out
-    is_harmed = requests.failed + requests.refused + requests.stale > 0
-    return bool((is_harmed | is_early | (requests.waits_ns >= STALL_NS)).any())
+    return bool((is_early | (requests.waits_ns >= STALL_NS)).any())
 
 
 def _with_losses(impact: Impact, facts: Facts, *, has_calm: bool) -> Impact:

@@ -147,7 +147,7 @@ def _longest(outages: Iterable[Outage]) -> Outage | None:
 def _outages_in(period: RunPeriod) -> Iterator[Outage]:
     """For each thing that a run's cluster lacked, the part of that time which lies in a period."""
     by_kind: dict[Hashable, list[Outage]] = {}
-    for outage in period.run.impact.outages:
+    for outage in period.run.lacks_during(period.extent):
         if _spans_in(period, outage):
             by_kind.setdefault(without_names(outage.cause), []).append(outage)
     for outages in by_kind.values():

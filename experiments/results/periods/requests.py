@@ -81,7 +81,7 @@ class Arrivals:
     def __init__(self, times_ns: Column, counts: Column) -> None:
         order = times_ns.argsort()
         self._times_ns = times_ns[order]
-        self._totals = np.r_[0, counts[order].cumsum()]  # before each of those times, and after the last
+        self._totals: Column = np.r_[0, counts[order].cumsum()]  # before each of those times, and after the last
 
     def counts_between(self, edges_ns: Column) -> Column:
         """How many arrived from each edge until just before the next."""

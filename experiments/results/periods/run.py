@@ -22,7 +22,7 @@ from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGE
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Arrivals, Requests, measured_requests
 from splitbrain.experiments.results.periods.usual import Usual, usual_of
 from splitbrain.experiments.results.store import StoreError, Summary
-from splitbrain.experiments.results.store.harms import Impact, SpanMs
+from splitbrain.experiments.results.store.harms import Impact, Outage, SpanMs
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 LEAST_STATED_NS = 300_000_000  # the failures of a shorter time without answers are only counted
@@ -82,6 +82,17 @@ class CountedRun:
             numbers += range(first, stop)
         return numbers
 
+    def lacks_during(self, span: Span) -> list[Outage]:
+        """The outages of the cluster that began by the end of a span, and did not end before it."""
+        (begins_ms, ends_ms), (begin_ms, end_ms) = self._lack_edges_ms, span.in_ms
+        return [self.impact.outages[index] for index in np.flatnonzero((begins_ms <= end_ms) & (begin_ms <= ends_ms))]
+
+    @cached_property
+    def _lack_edges_ms(self) -> NDArray[np.float64]:
+        """Two rows: the first beginning of each outage of the cluster, and its last end."""
+        edges_ms = [(outage.spans_ms[0][0], outage.spans_ms[-1][1]) for outage in self.impact.outages]
+        return np.reshape(edges_ms, (-1, 2)).T
+
     @cached_property
     def requests(self) -> Requests:
         return measured_requests(self.evidence, self.intervals, self.outages)
@@ -111,7 +122,7 @@ class CountedRun:
     def traffic_share(self, users: Collection[UserGroup]) -> float:
         """The share of the run's requests that these users sent."""
         sent = self._sent_by_group
-        return float(sent[[self.facts.users.index(group) for group in users]].sum() / max(1, sent.sum()))
+        return int(sent[[self.facts.users.index(group) for group in users]].sum()) / max(1, int(sent.sum()))
 
     @cached_property
     def _sent_by_group(self) -> Column:
@@ -251,6 +262,11 @@ class RunPeriod:
         return bool(self.covers(np.array([min(max(at_ns, begin_ns), end_ns - 1)]))[0])
 
     @property
+    def extent(self) -> Span:
+        """From its first beginning to its last end."""
+        return Span(self.spans[0].begin_ns, self.spans[-1].end_ns)
+
+    @property
     def has_steps(self) -> bool:
         """False if it begins before the run's first step."""
         return self.run.interval_at(self.spans[0].begin_ns).steps != BEFORE_FAULTS
@@ -262,7 +278,7 @@ class RunPeriod:
     @cached_property
     def pieces(self) -> list[Piece]:
         pieces = []
-        for number in self.run.outages_during(Span(self.spans[0].begin_ns, self.spans[-1].end_ns)):
+        for number in self.run.outages_during(self.extent):
             group, whole = self.run.outages[number]
             pieces += [Piece(number, self.run.facts.users[group], part, whole) for part in self.parts_of(whole)]
         return pieces

@@ -15,6 +15,7 @@ from splitbrain.experiments.results.harms.main_cause import without_names
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.run import RunPeriod
+from splitbrain.experiments.results.store.harms import NO_ROW
 from splitbrain.experiments.results.store.summary import CommandRecord, Effects
 from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.commands import statements_on_commands
@@ -94,7 +95,8 @@ def of_servers(cell: Cell) -> list[Statement]:
     for period in cell.periods:
         impact = period.run.impact
         exits = tuple(ended for ended in impact.exits if period.has_moment(round(ended.at_ms * 1e6)))
-        rows = [number for number, row in enumerate(impact.rows, 1) if period.has_moment(round(row.begin_ms * 1e6))]
+        with_losses = sorted({loss.row for loss in impact.first_start_losses} - {NO_ROW})
+        rows = [number for number in with_losses if period.has_moment(round(impact.rows[number - 1].begin_ms * 1e6))]
         run_cells.append(RunCell(Run(period.run.plan, period.run.summary), harms=(), exits=exits, rows=tuple(rows)))
     design_cell = DesignCell(tuple(run_cells))
     return [*exits_in(design_cell), *first_start_losses(design_cell)]

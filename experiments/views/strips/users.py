@@ -14,7 +14,7 @@ from splitbrain.experiments.results.harms.cells.words import FEW
 from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import ClassCounts, series_in
 from splitbrain.experiments.results.store import Summary
-from splitbrain.experiments.results.store.harms import Harm, Impact
+from splitbrain.experiments.results.store.harms import Harm, Impact, SpanMs
 from splitbrain.experiments.results.store.timeline import STEPS, UserGroup
 from splitbrain.experiments.views.strips.marks import ORDER, marks_of, median_marks
 
@@ -83,10 +83,16 @@ class UserStrips:
         seed_counts: Counter[frozenset[UserGroup]] = Counter()
         for series, impact in self._seeds:
             harmed_sets = set()
+            slow_users: dict[tuple[SpanMs, ...], frozenset[UserGroup]] = {}  # a strip does not show how slow they were
             for harm in (*impact.usual_harms, *impact.harms):
-                if harm.spans_ms and (harm.count >= FEW or harm.is_total):
-                    harmed_sets.add(self._users_sharing(harm, series))
-            seed_counts.update(harmed_sets)
+                if not harm.spans_ms or (harm.count < FEW and not harm.is_total and harm.throughput_ops_s is None):
+                    continue
+                users = self._users_sharing(harm, series)
+                if harm.kind == "slow" and not harm.is_total:
+                    slow_users[harm.spans_ms] = users.union(slow_users.get(harm.spans_ms, ()))
+                else:
+                    harmed_sets.add(users)
+            seed_counts.update(harmed_sets.union(slow_users.values()))
         return [users for users, count in seed_counts.items() if 2 * count >= len(self._seeds)]
 
     def _users_sharing(self, harm: Harm, series: ClassCounts) -> frozenset[UserGroup]:

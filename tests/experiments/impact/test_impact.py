@@ -69,10 +69,8 @@ def test_the_answers_that_an_outage_holds_up_in_flight_are_slow():
     run = evidence(DUE_S, np.where(is_held, 0.95, 0.2), TIMEOUT * during(4.92, 5.5), faults=[(5, 5.5)])
     impact = impact_of(run)
     (harm,) = impact.harms
-    slow = classify(run, impact.slow_answers).slow
     assert harm.is_total
-    assert slow[is_held].all()
-    assert slow.sum() == harm.waited
+    assert classify(run, impact.slow_answers).slow.tolist() == is_held.tolist()
 
 
 def test_a_fault_over_the_whole_run_needs_a_calm_run():
@@ -219,7 +217,7 @@ def texts_by_step(waits_s, errors, *faults):
 
 def test_an_outage_stands_whole_in_the_row_in_which_it_began():
     assert texts_by_step(0.01, TIMEOUT * during(8, 12), (5, 8), (11, 11)) == [
-        "no answers for 4 s (240 failed; 1 slow)",
+        "no answers for 4 s (240 failed)",
         "",
     ]
 

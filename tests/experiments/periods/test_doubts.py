@@ -40,7 +40,7 @@ def test_no_period_reads_no_harm_once_clients_are_lost():
 def test_a_run_whose_requests_are_lost_says_so_and_lists_its_stored_harms():
     run = made(CUT, [failed(6, 8, who="eu")])
     rows = rows_of(run, run.without_requests())
-    assert rows["whole run"] == ["", "the requests can't be read; no answers in eu for 2 s (100 failed; 1 slow)"]
+    assert rows["whole run"] == ["", "the requests can't be read; no answers in eu for 2 s (100 failed)"]
     assert rows["5-10 s: cut"] == ["no answers in eu for 2 s (100 failed)", "unknown"]
 
 

@@ -11,6 +11,7 @@ from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
 from splitbrain.experiments.results.periods.latencies import RunLatencies
+from splitbrain.experiments.results.periods.requests import NO_OUTAGE
 from splitbrain.experiments.results.periods.run import RunPeriod, RunReader
 from splitbrain.experiments.results.periods.shares import marked_in
 from splitbrain.experiments.results.periods.unanswered import gaps_in
@@ -84,11 +85,12 @@ def unlike_outages(run, counted, cells):
 
 
 def _slow_in(cell):
-    """The answers that a cell calls slow or raised, or that waited out its outages."""
+    """The answers that a cell calls slow or raised, or that waited out its outages for twice their usual time."""
     (period,) = cell.periods
     latencies = RunLatencies(period, is_usual_period=False)
     yield marked_in("slow", latencies).harmed
-    yield period.requests.where(period.is_in(period.stated_pieces)).answers
+    waited = period.requests.where(period.is_in(period.stated_pieces)).answers
+    yield waited.where(waited.waits_ns >= 2 * period.run.usual_p50s_ns(waited))
     for latency in cell.latencies:
         yield period.of(latency.raised_users, latencies.answers)
 
@@ -107,6 +109,8 @@ def unlike_strips(run, counted, cells):
         yield f"{len(stated - marked)} slow answers are drawn as fine"
     # Of two requests that are in flight as a period begins, the later may count before it, and the earlier in it.
     edges_ns = np.array([interval.span.begin_ns for interval in counted.intervals[1:]])
+    waited = counted.requests.where(counted.requests.outages != NO_OUTAGE)
+    stated.update(zip(waited.groups.tolist(), waited.due_ns.tolist(), waited.waits_ns.tolist(), strict=True))
     for _, due_ns, wait_ns in marked - stated if len(edges_ns) else ():
         if due_ns >= edges_ns[0] and not ((due_ns <= edges_ns) & (edges_ns < due_ns + wait_ns)).any():
             yield f"the answer that was due at {due_ns} ns is drawn as slow"

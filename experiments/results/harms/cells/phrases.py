@@ -23,7 +23,7 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup]) -> str:
         return f"too few {named.requests or 'requests'} to tell"
     when = _time_text(harm)
     if harm.is_total:
-        waited = f"; {harm.waited:,} slow" if harm.waited else ""
+        waited = f"; {harm.waited:,} slow" if harm.waited >= FEW else ""
         counts = f"({harm.count:,} {harm.kind}{waited})" if harm.count else ""
         return spaced("no answers", named.as_receivers, when, counts)
     if harm.throughput_ops_s is not None:

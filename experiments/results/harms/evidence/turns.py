@@ -13,7 +13,7 @@ injection or its heal begins, though a fault is in force until its heal has ende
 """
 
 from bisect import bisect_right
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
@@ -95,12 +95,17 @@ class RowTurns:
         for key, faults in self._faults_by_step(list(self.step_keys)).items():
             spans_by_step[key] = union(fault.span for fault in faults)
 
+        not_begun = deque(spans_by_step)  # in the order of their first beginnings, like the rows
+        unfinished: list[str] = []  # the steps that have begun, and whose last fault is not yet healed
         rows = []
         for row, batches in self._batches_by_row.items():
             faults_by_step = self._faults_by_step(self.faults_of(row))
             begins_ns = [_begin_ns(batch) for batch in batches]
+            while not_begun and spans_by_step[not_begun[0]][0].begin_ns <= begins_ns[0]:
+                unfinished.append(not_begun.popleft())
+            unfinished = [key for key in unfinished if spans_by_step[key][-1].end_ns > begins_ns[0]]
             # The step of another row counts as in force only if it was so whenever a batch of this row began.
-            other_steps = [key for key in spans_by_step if key not in faults_by_step]
+            other_steps = [key for key in unfinished if key not in faults_by_step]
             in_force = [key for key in other_steps if _covers_all(spans_by_step[key], begins_ns)]
             steps = [_injected_step(key, faults) for key, faults in faults_by_step.items()]
             rows.append(StepRow(steps=tuple(steps), in_force=tuple(in_force), begin_ms=begins_ns[0] / 1e6))
