@@ -33,23 +33,27 @@ def harms_of_requests(run):
     return [harm for harm in run.impact.harms if harm.kind in ("failed", "stale", "slow") and not harm.is_unknown]
 
 
+def _is_stated_by(harm, share):
+    if (harm.slot, set(harm.users), harm.count) != (share.kind, share.users, share.requests):
+        return False
+    has_same_numbers = (harm.share, harm.length_ms) == pytest.approx((share.share, share.length_ms), abs=1e-5)
+    return has_same_numbers or share.is_only_counted
+
+
 def unlike_shares(run, cells):
     """Each unusual share is a harm with its users and its count. All other such harms are raised latencies."""
     shares = [share for cell in cells for share in cell.shares if not share.is_usual and not share.is_below_usual]
     harms = [harm for harm in harms_of_requests(run) if not harm.is_total and harm.throughput_ops_s is None]
+    shares.sort(key=lambda share: share.is_only_counted)  # the surest matches first
     raised_users = []
     for harm in harms:
-        stated = (harm.slot, set(harm.users), harm.count)
-        share = next((share for share in shares if (share.kind, share.users, share.requests) == stated), None)
+        share = next((share for share in shares if _is_stated_by(harm, share)), None)
         if share is None and harm.kind == "slow":
             raised_users += harm.users
         elif share is None:
             yield f"no cell states {harm}"
         else:
             shares.remove(share)
-            is_alike = (harm.share, harm.length_ms) == pytest.approx((share.share, share.length_ms), abs=1e-5)
-            if not is_alike and not share.is_only_counted:
-                yield f"{harm} has another share or length than {share}"
     if shares:
         yield f"{shares} are no harms"
     in_cells = [group for cell in cells for latency in cell.latencies for group in latency.raised_users]
