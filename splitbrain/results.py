@@ -27,7 +27,7 @@ class Harm(NamedTuple):
     text: str  # as the screens word it, such as "92% fail for 2.3 s (127)"
     kind: str  # "check", "lost", "doubled", "failed", "stale" or "slow"
     users: tuple[tuple[str, str, str], ...]  # the region, workload and function of each group that it hit
-    share: float | None  # of their requests in `spans_ms`, from 0 to 1; in a closed loop, of their time
+    share: float | None  # of their requests in `spans_ms`, from 0 to 1; for a closed loop's failures, of its time
     length_ms: float | None  # of all spans together
     spans_ms: tuple[tuple[float, float], ...]  # each beginning and end, since the start of the run
     cause: str | None  # the `kind` of its cause in JSON, such as "no_leader"; None if none was recorded
@@ -146,7 +146,7 @@ def _harms(run: StoredRun, field: str) -> list[Harm]:
         return []
     return [
         Harm(
-            text=harm_text(one, impact.users, is_usual=field == "usual_harms"),
+            text=harm_text(one, impact.users),
             kind=one.kind,
             users=one.users,
             share=one.share,

@@ -22,7 +22,7 @@ from splitbrain.experiments.results.harms.evidence.file import read_evidence, wr
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.results import overview
-from splitbrain.experiments.results.store.harms import Harm, Impact
+from splitbrain.experiments.results.store.harms import Harm, Impact, SlowAnswers
 from splitbrain.experiments.results.store.timeline import FaultSteps, LeaderSteps, UserGroup
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.periods.table import shown_periods
@@ -79,7 +79,8 @@ def with_timeline(run, served=None, **changes):
         for user, marks in zip(users, served.values(), strict=True)
         if marks == DIP
     )
-    impact = Impact(users=users, harms=harms)
+    slow = tuple(SlowAnswers(group, step, step, 0, 0) for group, step, _, _, _, is_slow, *_ in rows if is_slow)
+    impact = Impact(users=users, harms=harms, slow_answers=slow)
     return Run(run.plan, replace(run.summary, dir=str(folder), effects=effects, impact=impact))
 
 

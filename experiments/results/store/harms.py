@@ -18,18 +18,17 @@ OutageKind: TypeAlias = Literal["no_leader", "too_few_replicas", "no_server"]
 CauseKind: TypeAlias = Literal[OutageKind, "saturated", "silent_server", "starting", "lost_messages", "error"]
 SpanMs: TypeAlias = tuple[float, float]  # a beginning and an end, since the start of the run
 
-VERSION = 6  # of the rules for harms; a run whose harms they would change is measured again when it is read
+VERSION = 7  # of the rules for harms; a run whose harms they would change is measured again when it is read
 WITH_HIDDEN_LOSSES = 3  # the last in which one loss could hide another
 WITH_TOTAL_OUTAGES = 2  # the first version that has `is_total`
 NO_ROW = 0  # the `row` of what follows no step; others count from 1, in the order of `Impact.rows`
 MOST_STEP_ROWS = 20
-LESS_THROUGHPUT = 0.9  # of the usual; a closed loop that keeps more shows its harm in its requests alone
 LOAD_CHANGE = "load change"  # the `fault` of a harm that follows a new phase of a workload
 TOO_FEW_REPLICAS = ("unavailable", "too-few-replicas")  # the errors by which a store names that cause
 
 
 class Cause(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """A recorded fact that held for more of a harm's requests than any other."""
+    """A recorded fact that held for most of a harm's requests, or else the error that most of them got."""
 
     kind: CauseKind
     service: str = ""  # only if the run has several
@@ -39,7 +38,6 @@ class Cause(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     timeout_ms: float | None = None  # of the kind `silent_server`: how long its clients wait
     has_retry: bool = False  # and whether they send a request again
     stalled_leaders: tuple[str, ...] = ()  # as in `Outage`
-    has_slow_start: bool = False  # many of the other requests failed because a server was still starting
 
 
 class Reply(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -69,7 +67,7 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     kind: Kind
     users: tuple[UserGroup, ...]  # each group that it hit; none for a check
-    share: float | None  # of their requests that were due in `spans_ms`; in a closed loop, of their time
+    share: float | None  # of their requests in `spans_ms`; of a closed loop's failures or lost throughput, of its time
     length_ms: float | None  # of all spans together
     spans_ms: tuple[SpanMs, ...]  # when it was
     cause: Cause | None
@@ -77,16 +75,13 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     count: int = 0  # the harmed requests, or the lost or doubled items
     usual_share: float = 0.0
     traffic_share: float = 1.0  # of the run's requests, those that its users send
-    is_throughout: bool = False  # it lasted about as long as the faults
-    is_after_heal: bool = False  # it came only when no fault was active any more
     lasts_to_end: bool = False  # the run ended before these users recovered, so the length is a lower bound
     refused: int = 0  # of `failed`: the requests that a service refused
     refusal: str = ""  # and its commonest reason
     wait_ms: float | None = None  # of `slow`: the median of the harmed requests
-    wait_range_ms: tuple[float, float] | None = None  # the lowest and the highest such median of a group
     longest_wait_ms: float | None = None
     usual_wait_ms: float | None = None
-    throughput_ops_s: float | None = None  # in a closed loop: the answers that these users got in `spans_ms`
+    throughput_ops_s: float | None = None  # of a closed loop's lowered rate, which is `slow` and has no count
     usual_throughput_ops_s: float | None = None
     check: str = ""  # of `check`: its name
     anomaly: str = ""  # and why it failed
@@ -95,17 +90,13 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     lacking: tuple[str, ...] = ()  # the servers without them, if others had them; now in `Impact.lacking`
     is_unknown: bool = False  # the run can't tell, as when no final read succeeded or requests were too few
     reply: Reply | None = None  # of `failed`: the commonest; of `lost` and `stale`: a 404, if every read got that
-    replied: int = 0  # of `failed`: the requests that got its status
     is_total: bool = False  # these users got no answer in `spans_ms`; it is `slow` if all waited that out
-    slow_from_ms: tuple[float | None, ...] = ()  # for each of `users`, the latency from which an answer belongs to it
     is_overwritten: bool = False  # of `lost`: by a concurrent write, in a store that keeps the last one by design
     is_lower_bound: bool = False  # of `lost`: later writes may hide more
     waited: int = 0  # of a total outage with failures: the other requests, which were answered after it
-    mean_wait_ms: float | None = None  # of `slow`
-    cause_share: float = 1.0  # of its requests, those that have its cause; for an error, of the failed ones
     acknowledged_by_row: tuple[RowCount, ...] = ()  # of `lost`, in a run with faults: those whose time is known
-    row: int = NO_ROW  # that of the step under which it began
-    follows_heal: bool = False  # it began when the faults of that row had been healed, whatever others remained
+    row: int = NO_ROW  # that of the step that began its period
+    is_of_closed_loop: bool = False
 
     @property
     def slot(self) -> Slot:
@@ -124,6 +115,19 @@ class AsUsual(msgspec.Struct, frozen=True, kw_only=True):
     fault: str  # as in `Harm`
     count: int
     row: int = NO_ROW
+
+
+class SlowAnswers(NamedTuple):
+    """Answers that a cell states as slow, as held up by an outage, or with a raised latency. Timelines mark them.
+
+    They are those of one group that lie within all of these limits.
+    """
+
+    group: int  # an index into `Impact.users`
+    first_due_ns: int
+    last_due_ns: int
+    first_ended_ns: int
+    least_wait_ns: int
 
 
 class LateTime(msgspec.Struct, frozen=True, kw_only=True):
@@ -228,6 +232,7 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     exits: tuple[Exit, ...] = ()  # except those that the calm run has too
     start_harms: tuple[Harm, ...] = ()  # after the warm-up, but before the cluster's first answer
     as_usual: tuple[AsUsual, ...] = ()
+    slow_answers: tuple[SlowAnswers, ...] = ()  # also those that are no harm of a fault
     checks_losses: bool = True  # false: clients wrote, and neither final reads nor a check would show a loss
     proven_remnants: dict[str, int] = {}  # if final reads differ: how many of a metric such as `resurrected` are no lag
     machine_late: tuple[LateTime, ...] = ()  # in order of time

@@ -47,7 +47,7 @@ def stalled_run(folder, stalled=(), *, chaos=(), seed=1, is_reported=True, host_
     recording, summary = _with_lag_for_pauses(finished.recording, is_reported), finished.summary
     if host_lag_ms:
         summary = replace(summary, too_small=True, metrics=summary.metrics | {"host_lag_p99_ms": host_lag_ms})
-    impact = impact_of_new_run(finished.path, plan, recording, summary.metrics, summary.verdicts.values())
+    impact = impact_of_new_run(finished.path, plan, recording, summary.metrics)
     steps = summary.effects.steps[: len(chaos)]
     summary = replace(summary, fabric="ray", digest=None, impact=impact, effects=replace(summary.effects, steps=steps))
     return replace(open_run(finished.path), plan=plan, summary=with_checks_and_doubles(summary))
