@@ -131,13 +131,6 @@ class UnknownChange(NamedTuple):
     is_large: bool = True
 
 
-class WorstOutage(msgspec.Struct, frozen=True, kw_only=True):
-    """The longest outage of a side's worst region, in ms."""
-
-    regions: tuple[str, ...]  # those that were the worst in some run, the most frequent first
-    spread: OverSeeds
-
-
 class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     """The results of a checker or an expectation on side a and on one other side."""
 
@@ -228,7 +221,6 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
     sure_changes: tuple[str, ...] = ()  # `better` and `worse`, if some cell of either surely changed so
-    outages: dict[str, WorstOutage] = {}  # by the letter of the side
     undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
 
     # The tables of periods or scenarios.

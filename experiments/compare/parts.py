@@ -14,7 +14,6 @@ from splitbrain.experiments.compare.answer.leaders import first_leaders
 from splitbrain.experiments.compare.answer.spared import spared_steps
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, ShiftRow, Spared
 from splitbrain.experiments.compare.metrics.anomaly_rows import anomaly_rows, with_anomalies
-from splitbrain.experiments.compare.metrics.medians import outage_of
 from splitbrain.experiments.compare.metrics.rows import metric_rows
 from splitbrain.experiments.compare.metrics.shift import shift_rows
 from splitbrain.experiments.compare.metrics.shown_metrics import judged_metrics
@@ -190,11 +189,7 @@ def _with_letters(rows: Iterable[_Row], letters: Mapping[str, str]) -> tuple[_Ro
 def _with_users(part: Comparison, pairs: Pairs, scope: Scope, requests: Requests, *, pair_count: int) -> Comparison:
     """The part with its table of users, which votes in place of most metrics if every side has requests."""
     runs_by_letter = by_letter(pairs)
-    outages = {}
-    for letter, runs in runs_by_letter.items():
-        if outage := outage_of(runs):
-            outages[letter] = outage
-    part = replace(part, outages=outages, named=tuple(scope.shown))
+    part = replace(part, named=tuple(scope.shown))
 
     tested: Comparison | None
     if part.point in scope.identical_points:  # the sides are identical there, so nothing is left undecided

@@ -4,7 +4,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.experiments.compare.comparison import Comparison, MetricRow, ShiftRow, Valid, WorstOutage
+from splitbrain.experiments.compare.comparison import Comparison, MetricRow, ShiftRow, Valid
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.over_seeds import OverSeeds
 
@@ -35,7 +35,6 @@ def _tests(part: Comparison) -> dict[str, Any]:
         "metrics": tuple(map(_row_json, part.shown)),
         "judged": msgspec.to_builtins(part.judged),
         "verdicts": _verdicts(part),
-        "outages": {letter: _row_json(outage) for letter, outage in part.outages.items()},
         "shift": tuple(map(_row_json, part.shift)),
     }
 
@@ -50,10 +49,10 @@ def _verdicts(comparison: Comparison) -> dict[str, dict[str, Valid]]:
     return verdicts
 
 
-def _row_json(row: MetricRow | ShiftRow | WorstOutage) -> dict[str, Any]:
+def _row_json(row: MetricRow | ShiftRow) -> dict[str, Any]:
     """A row as plain values. Its spreads get the names of their fields, which msgspec drops from a named tuple."""
     fields: dict[str, Any] = msgspec.to_builtins(row)
-    for key in ("spread", "spread_a", "spread_b"):
+    for key in ("spread_a", "spread_b"):
         if fields.get(key):
             fields[key] = OverSeeds(*fields[key])._asdict()
     return fields

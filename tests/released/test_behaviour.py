@@ -16,13 +16,17 @@ NOT_OK = {"exit 0", ".runs[].expect[].holds is a boolean"}
 BROKEN = {"files": dict.fromkeys(("run final.yaml", "check @last", "run final.yaml --seed 2"), NOT_OK)}
 """By scenario and step, the facts that the changelog withdraws: a limit on a register's lost writes is unknown."""
 OF_EVERY_COMPARISON = (
-    r"(\.points\[\])?\.((cells|groups|labelled)\b|shift\[\]|metrics\[\]\.window )",
+    r"(\.points\[\])?\.((cells|groups|labelled|outages)\b|shift\[\]|metrics\[\]\.window )",
     r"\.points\[\]\.(differs|notes|lost|warnings|faults|points)\b",
     r"(\.points\[\])?\.metrics\[\]\.(looks|needed|ratio|difference\w*) is a ",  # only unshown rows had a value
     r"\.scenarios\.cells\[\]\.change ",
 )
-OF_POINTS = r"\.(metrics|judged|verdicts|outages|shift|notes\[\])"
+OF_POINTS = r"\.(metrics|judged|verdicts|shift|notes\[\])"
 """The keys of a comparison that the changelog withdraws: always, and if it has points or `--pool`."""
+OF_EVERY_TABLE = r"(\.verdict)?\.table\.rows\[\]\.(time_served_share|(values|texts)\.(check|expect) )"
+"""The columns of the table of designs that the changelog renames."""
+WITHOUT_VALUE = {"new --services": r"\.runs\[\]\.metrics\.writes_lost\b"}
+"""By scenario, the metrics that lost their value: without final reads, a write that a cache lacks is no proven loss."""
 CASES = [
     pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
     for name in RECORDED
@@ -34,11 +38,14 @@ def input_of(scenario):
     return json.dumps({key: scenario[key] for key in ("files", "steps")})
 
 
-def withdrawn_keys(step, facts, today):
-    if not re.match(r"compare |python splitbrain\.compare", step):
-        return set()
-    has_points = ".points[] exists" in today or "--pool" in step
-    patterns = (*OF_EVERY_COMPARISON, OF_POINTS) if has_points else OF_EVERY_COMPARISON
+def withdrawn_keys(name, step, facts, today):
+    patterns = [OF_EVERY_TABLE]
+    if name in WITHOUT_VALUE:
+        patterns.append(WITHOUT_VALUE[name])
+    if re.match(r"compare |python splitbrain\.compare", step):
+        patterns += OF_EVERY_COMPARISON
+        if ".points[] exists" in today or "--pool" in step:
+            patterns.append(OF_POINTS)
     return {fact for fact in facts if any(re.match(pattern, fact) for pattern in patterns)}
 
 
@@ -51,7 +58,7 @@ def test_exit_codes_and_keys_stay(name, tmp_path):
     for step, withdrawn in BROKEN.get(name, {}).items():
         assert "exit 1" in today[step]
         lost[step] -= withdrawn
-    lost = {step: facts - withdrawn_keys(step, facts, today[step]) for step, facts in lost.items()}
+    lost = {step: facts - withdrawn_keys(name, step, facts, today[step]) for step, facts in lost.items()}
     values = {step: {fact for fact in facts if " = " in fact} for step, facts in lost.items()}
     assert_none_lost({step: facts - values[step] for step, facts in lost.items()})
     if REVISION == LAST_REVISION:

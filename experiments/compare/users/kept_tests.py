@@ -12,7 +12,6 @@ from splitbrain.experiments.compare.comparison import (
     MetricRow,
     ShiftRow,
     UnknownChange,
-    WorstOutage,
 )
 from splitbrain.experiments.compare.metrics.anomalies import AnomalyKind
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched
@@ -29,7 +28,6 @@ class PartTests(msgspec.Struct, frozen=True, kw_only=True):
     anomalies: tuple[tuple[AnomalyKind, MetricRow], ...]
     shift: tuple[ShiftRow, ...]
     sure_changes: tuple[str, ...]
-    outages: dict[str, WorstOutage]
     named: tuple[str, ...]
     due_to_lag: tuple[UnknownChange, ...]
     undecided: dict[str, Undecided]

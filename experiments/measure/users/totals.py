@@ -1,6 +1,7 @@
 """The numbers of any users in any span of a run, from which the metrics of users take their values."""
 
-from collections.abc import Callable, Collection, Mapping
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, cached_property
 from typing import NamedTuple
@@ -61,11 +62,7 @@ class Totals:
 
     def outages(self, users: Selection, span: Span) -> list[list[Span]]:
         """For each group among some users, the parts of its outages that lie in a span."""
-        return [
-            [clipped(outage, span) for outage in outages if span.cut(*outage)]
-            for group, outages in self._outages.items()
-            if users.has(group)
-        ]
+        return [_parts_in(span, outages) for group, outages in self._outages.items() if users.has(group)]
 
     @cached_property
     def _counts_so_far(self) -> dict[Group, np.ndarray]:
@@ -97,3 +94,10 @@ class Totals:
             return self.table
         requests = {group: self.table.requests[group] for group in self.table.groups(function=function)}
         return replace(self.table, requests=requests)
+
+
+def _parts_in(span: Span, outages: Sequence[Span]) -> list[Span]:
+    """The parts of one group's outages, which are in order and apart, that lie in a span."""
+    first = bisect_right(outages, span.begin_ns, key=lambda outage: outage.end_ns)
+    stop = bisect_left(outages, span.end_ns, key=lambda outage: outage.begin_ns)
+    return [clipped(outage, span) for outage in outages[first:stop]]

@@ -94,7 +94,7 @@ def test_the_json_has_the_verdicts_of_checks_by_letter_and_spreads_by_name():
 
 def test_the_json_of_points_has_tests_only_there():
     values = compared(variants(), variants()).to_json()
-    tests = {"metrics", "judged", "verdicts", "outages", "shift"}
+    tests = {"metrics", "judged", "verdicts", "shift"}
     assert [(point["point"], tests <= point.keys()) for point in values["points"]] == [("x", True), ("y", True)]
     assert tests.isdisjoint(values)
 

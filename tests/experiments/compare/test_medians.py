@@ -74,13 +74,6 @@ def test_seeds_that_fall_into_groups_by_their_first_leader_are_named_instead_of_
     assert row.needed is None
 
 
-def test_the_outage_is_that_of_the_worst_region():
-    metrics = {"longest_outage_ms": 107, "longest_outage_ms[region=us]": 110, "longest_outage_ms[region=eu]": 8100}
-    comparison = compare_sides([Runs(name, [stored(1, metrics)]) for name in ("old", "new")])
-    outage = comparison.outages["a"]
-    assert (outage.regions, outage.spread.median) == (("eu",), 8100)
-
-
 def test_a_metric_takes_its_labels_in_any_order():
     name = "availability[region=eu,op=read,during=cut#2]"
     sides = [Runs(side, [stored(1, {name: 1})]) for side in "xy"]

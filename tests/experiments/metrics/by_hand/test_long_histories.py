@@ -37,7 +37,7 @@ def test_latencies(sample):
     assert METRICS["latency_mean_ms"].of(sample) == (30 + 120 + 18 + 40) / 4
     assert METRICS["latency_p50_ms"].of(sample) == 30
     assert METRICS["latency_max_ms"].of(sample) == 120
-    assert percentiles_of_all(sample, "") == {"latency_p50_ms[answered=any]": 120}  # the fourth of seven
+    assert percentiles_of_all(sample, "") == {"operations[answered=any]": 7, "latency_p50_ms[answered=any]": 120}
 
 
 def test_waits_for_a_client(sample):
