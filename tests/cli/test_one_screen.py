@@ -343,7 +343,7 @@ def test_a_limited_workload_hides_no_other(tmp_path):
 
 def test_refusals_stand_beside_the_answers_that_they_count_as(small):
     effects = replace(small.summary.effects, refused=30, reasons={"refused: HTTP 503": 30})
-    summary = replace(small.summary, effects=effects, metrics={"availability": 1, "operations": 40})
+    summary = replace(small.summary, effects=effects, metrics={"availability": 1, "refused_share": 0.75})
     results = overview({"": [Run(small.plan, summary)]})
     all_rows = (*results.metrics, *results.reasons, *results.expectations)
     rows = {row.title: row.cells[0].text for row in all_rows}

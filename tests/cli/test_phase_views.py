@@ -55,7 +55,7 @@ def test_a_phase_names_a_fault_of_the_schedule(tmp_path, line, warning):
 
 
 def test_a_metric_has_only_one_phase():
-    with pytest.raises(expect.MalformedExpectation, match="one phase goes with a region, a function or both"):
+    with pytest.raises(expect.MalformedExpectation, match="one phase goes with region, op and workload"):
         expect.parse("availability[before=crash,after=crash] > 1%")
 
 

@@ -94,7 +94,7 @@ def test_a_step_that_then_hits_another_server_is_named(tmp_path):
     ("chaos", "is_named"),
     [
         (SLOW_THEN_KILLED, True),
-        ("chaos: [{at: 2s, for: 100ms, kill: {nodes: all}}, {at: 2.2s, for: 1s, delay: {nodes: n2, time: 1us}}]", True),
+        ("chaos: [{at: 2s, for: 400ms, kill: {nodes: all}}, {at: 2.5s, for: 1s, delay: {nodes: n2, time: 1us}}]", True),
         ("chaos: [{at: 2s, for: 500ms, kill: n1}, {at: 4s, for: 1s, kill: n2}]", False),
         ("chaos: [{at: 2s, for: 2s, delay: {nodes: n2, time: 1us}}, {at: 3s, for: 1s, slow_fsync: n3}]", False),
     ],

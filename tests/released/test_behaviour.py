@@ -25,6 +25,11 @@ OF_POINTS = r"\.(metrics|judged|verdicts|shift|notes\[\])"
 """The keys of a comparison that the changelog withdraws: always, and if it has points or `--pool`."""
 OF_EVERY_TABLE = r"(\.verdict)?\.table\.rows\[\]\.(time_served_share|(values|texts)\.(check|expect) )"
 """The columns of the table of designs that the changelog renames."""
+OF_EVERY_HARM = (
+    r".*harms\[\]\.(is_throughout|is_after_heal|follows_heal|mean_wait_ms|wait_range_ms|slow_from_ms|cause_share"
+    r"|replied|usual_share)\b"
+)
+"""The keys of harms that no manual listed. `usual_share` is left out if it is 0."""
 WITHOUT_VALUE = {"new --services": r"\.runs\[\]\.metrics\.writes_lost\b"}
 """By scenario, the metrics that lost their value: without final reads, a write that a cache lacks is no proven loss."""
 CASES = [
@@ -39,7 +44,7 @@ def input_of(scenario):
 
 
 def withdrawn_keys(name, step, facts, today):
-    patterns = [OF_EVERY_TABLE]
+    patterns = [OF_EVERY_TABLE, OF_EVERY_HARM]
     if name in WITHOUT_VALUE:
         patterns.append(WITHOUT_VALUE[name])
     if re.match(r"compare |python splitbrain\.compare", step):

@@ -15,7 +15,6 @@ each: `elections[group=7]`. A metric without data is None. So is one whose assum
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from functools import cache
 from itertools import product
 from math import inf, isfinite
 from typing import TYPE_CHECKING
@@ -325,7 +324,7 @@ def _labelled(sample: Sample, label: str, service: str = "") -> dict[str, Outcom
     Args:
         service: the label of a service; it is added to every metric.
     """
-    given = frozenset(part.partition("=")[0] for part in label.split(","))
+    given = {part.partition("=")[0] for part in label.split(",")}
     labels = ",".join(filter(None, (label, service)))
     outcomes = {f"{metric.name}[{labels}]": metric.outcome(sample) for metric in _with_labels(given)}
     if not label or given.issubset(IN_PHASES):
@@ -333,10 +332,9 @@ def _labelled(sample: Sample, label: str, service: str = "") -> dict[str, Outcom
     return outcomes
 
 
-@cache
-def _with_labels(labels: frozenset[str]) -> list[Metric]:
-    others = (metric for metric in METRICS.values() if metric not in (*OF_USERS, *OF_WRITERS))
-    return [metric for metric in others if labels.issubset(metric.labels)]
+def _with_labels(labels: set[str]) -> list[Metric]:
+    matching = (metric for metric in METRICS.values() if metric.labels and labels.issubset(metric.labels))
+    return [metric for metric in matching if metric not in OF_USERS and metric not in OF_WRITERS]
 
 
 def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:

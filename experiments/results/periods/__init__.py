@@ -7,7 +7,7 @@ Terms:
   period    the intervals that began with the same change, under the same faults: one, unless a step repeats.
   group     the users of one region and workload who call one function.
   call      the groups of one workload and function, in all regions.
-  outage    a time in which a group got no answer. `measure/users/outages.py` finds them, also for the metrics.
+  outage    a time in which a group got no answer. `experiments/measure/users/outages.py` finds them.
   piece     the part of an outage that lies in one span of a period.
   stated    large or long enough for a cell to show it.
   lag       how late a busy machine ran a host's work. It leaves a number *open* if it may have changed it much.

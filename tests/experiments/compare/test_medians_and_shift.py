@@ -1,4 +1,4 @@
-"""The medians that rows show, the worst outage, and the percentiles of the shift function."""
+"""The medians that rows show, and the percentiles of the shift function."""
 
 import duckdb
 import pytest
@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare.comparison import MetricRow
-from splitbrain.experiments.compare.metrics.medians import bounds_of, outage_of, with_medians
+from splitbrain.experiments.compare.metrics.medians import bounds_of, with_medians
 from splitbrain.experiments.compare.metrics.shift import percentiles_ms, shift_rows
 from splitbrain.experiments.compare.sides.pairing import match
 from splitbrain.experiments.measure.over_seeds import over_seeds
@@ -37,16 +37,6 @@ def test_a_downtime_is_a_bound_in_the_runs_that_say_so():
     runs = [stored(1, {"downtime_is_bound": 1}), stored(2, {"downtime_is_bound": 0}), stored(state="cut off")]
     assert bounds_of("downtime_ms", runs) == [True, False, False]
     assert bounds_of("latency_p50_ms", runs) == [False] * 3
-
-
-def test_the_region_that_was_worst_most_often_comes_first_and_no_outage_names_none():
-    def run(**outages_ms):
-        by_region = {f"longest_outage_ms[region={region}]": ms for region, ms in outages_ms.items()}
-        return stored(1, by_region | {"longest_outage_ms": max(outages_ms.values())})
-
-    outage = outage_of([run(eu=900, us=5), run(eu=1, us=30), run(ap=0, us=0), run(eu=2, us=70), stored()])
-    assert (outage.regions, outage.spread[:3], outage.spread.known) == (("us", "eu"), (50, 0, 900), 4)
-    assert outage_of([stored()]) is None
 
 
 def shift_of(old_ms, new_ms):

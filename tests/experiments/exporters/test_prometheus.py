@@ -56,11 +56,9 @@ def test_prometheus_counts_the_operations_that_the_run_counts(backfilled: Backfi
     assert backfilled.run.summary is not None
     metrics = backfilled.run.summary.metrics
     counted = backfilled.server.values("sum by (outcome) (splitbrain_operations_total)", at_s=backfilled.end_s + 1)
-    assert counted == {
-        f"outcome={outcome}": metrics[name]
-        for outcome, name in (("ok", "ok"), ("fail", "failed"), ("info", "unknown_outcomes"))
-        if metrics[name]
-    }
+    by_outcome = {"ok": metrics["ok"], "info": metrics["unknown_outcomes"]}
+    by_outcome["fail"] = metrics["operations"] - sum(by_outcome.values())
+    assert counted == {f"outcome={outcome}": count for outcome, count in by_outcome.items() if count}
 
 
 def test_a_percentile_by_prometheus_is_within_a_bucket_of_the_runs_own(backfilled: Backfilled) -> None:

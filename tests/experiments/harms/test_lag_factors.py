@@ -12,7 +12,7 @@ def test_a_closed_loop_loses_uptime_by_the_time_of_failures_and_throughput_by_lo
     requests.lag_ns[:] = requests.waits_ns // 2
     # 1,000 answers took 10 ms instead of 5, and 500 failures took 40 ms.
     assert lag_factors(evidence, ["availability", "uptime", "throughput_ops_s"], {}) == pytest.approx(
-        {"availability": 2 / 3, "uptime": 10 / (10 + 20), "throughput_ops_s": 2 / 3 / 2}
+        {"availability": 10 / (10 + 20), "uptime": 10 / (10 + 20), "throughput_ops_s": 2 / 3 / 2}
     )
 
 

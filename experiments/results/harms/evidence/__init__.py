@@ -11,7 +11,6 @@ file.py           keeps it in the run's folder
 classes.py        whether each request failed, was refused, stale, slow or fine
 turns.py          the rows of a run's steps, and their turns
 gather.py         makes the evidence from a recording
-  deliveries.py   messages on their way to a consumer, counted as requests
   replies.py      what HTTP servers answered
   exits.py        real servers that ended by themselves
   request_lag.py  how much of each request's wait the machine's lag can explain
