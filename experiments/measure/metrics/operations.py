@@ -12,8 +12,8 @@ P99_NEEDS = 100  # values; with fewer the 99th percentile is the largest, which 
 P99_9_NEEDS = 1_000
 BY = ("region", "op", "workload")
 IN_PHASES = (*BY, *PHASE_LABELS)
-PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, "latency_p99_ms": 990}
-PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999, "latency_max_ms": 1000}
+PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, "latency_p99_ms": 990, "latency_max_ms": 1000}
+PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999}
 LATENCY = "from when an operation was due until its answer, of those that were answered"
 
 
@@ -170,7 +170,7 @@ OPERATIONS = (
         0.1,
         labels=BY,
     ),
-    Metric("latency_max_ms", "ms", f"longest time {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=BY),
+    Metric("latency_max_ms", "ms", f"longest time {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=IN_PHASES),
     Metric("unanswered", "count", "the same as `failed`", _failed, "lower", 0.1, labels=BY),
     Metric("ok_fraction", "share", "for programs: ok / operations that were sent", _ok_fraction, "higher", 0.005),
     Metric(

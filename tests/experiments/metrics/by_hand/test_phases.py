@@ -33,6 +33,12 @@ def test_the_metrics_of_a_phase_cover_its_part_of_an_outage():
     assert metrics["downtime_ms[after=crash]"] == pytest.approx(4_050 - 4_000)
 
 
+def test_a_phase_has_its_own_slowest_answer():
+    metrics = metrics_of([ok(1_500, 300), ok(3_100, 40), ok(3_200, 70, "write")], faults=CRASHES)
+    assert metrics["latency_max_ms[during=crash]"] == 70
+    assert metrics["latency_max_ms[op=read,during=crash]"] == 40
+
+
 def test_an_unsent_operation_at_the_heal_is_due_after_the_fault():
     metrics = metrics_of(every_100_ms(), abandoned=[unsent(4_000)], faults=CRASHES)
     assert metrics["availability[during=crash]"] == 1
