@@ -9,7 +9,7 @@ from typing import Protocol
 
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.values import SeedValue, Value, metric_text
-from splitbrain.experiments.measure.metrics.reading import counts_all_losses, is_lower_bound
+from splitbrain.experiments.measure.metrics.reading import is_lower_bound, may_miss_losses
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.overview.check_results import (
@@ -19,7 +19,6 @@ from splitbrain.experiments.results.overview.check_results import (
     UNKNOWN,
     result_word,
 )
-from splitbrain.experiments.results.overview.readings import LOST
 from splitbrain.experiments.results.overview.results import results_by_check
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.lag import has_lag, lag_range
@@ -53,7 +52,7 @@ def metric_value(name: str, case: Case) -> Value:
     if lag and lag.bound:
         text = bounded(metric_text(name, lag.measured), is_bound=value.is_bound, lag_bound=lag.bound)
         value = value._replace(text=text, without_lag=lag.best)
-    if name == LOST and not all(counts_all_losses(summary.metrics) for summary in summaries):
+    if any(may_miss_losses(name, summary.metrics) for summary in summaries):
         text = f"at least {value.text}" if value.number else NONE_FOUND
         value = value._replace(text=text, is_bound=True)
     return of_some_runs(value, len(seed_values), case)

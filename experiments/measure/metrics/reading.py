@@ -45,11 +45,15 @@ def counts_all_losses(metrics: Mapping[str, float | None]) -> bool:
     return "writes_lost" in metrics and not metrics.get("writes_lost_is_bound")
 
 
+def may_miss_losses(name: str, metrics: Mapping[str, float | None]) -> bool:
+    """Whether a metric is a `writes_lost`, with any labels, that is only a lower bound."""
+    metric, labels = MetricName.parse(name)
+    return metric == "writes_lost" and bool(metrics.get(str(MetricName("writes_lost_is_bound", labels))))
+
+
 def may_hide_losses(name: str, metrics: Mapping[str, float | None]) -> bool:
     """Whether a metric is a `writes_lost` of 0 that proves nothing, since it is only a lower bound."""
-    metric, labels = MetricName.parse(name)
-    is_bound = bool(metrics.get(str(MetricName("writes_lost_is_bound", labels))))
-    return metric == "writes_lost" and metrics.get(name) == 0 and is_bound
+    return may_miss_losses(name, metrics) and metrics.get(name) == 0
 
 
 def shows_lost_writes(metrics: Mapping[str, float | None]) -> bool:

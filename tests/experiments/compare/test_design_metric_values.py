@@ -27,10 +27,11 @@ def case(*metrics_by_seed):
         ((0, 0, 0), True, "none found"),
     ],
 )
-def test_lost_writes_are_a_lower_bound_if_one_seed_may_miss_some(counts, is_bound, text):
-    metrics = [{LOST: count} for count in counts]
-    metrics[1]["writes_lost_is_bound"] = int(is_bound)
-    value = metric_value(LOST, case(*metrics))
+@pytest.mark.parametrize("labels", ["", "[region=eu]"])
+def test_lost_writes_are_a_lower_bound_if_one_seed_may_miss_some(counts, is_bound, text, labels):
+    metrics = [{LOST + labels: count} for count in counts]
+    metrics[1][f"writes_lost_is_bound{labels}"] = int(is_bound)
+    value = metric_value(LOST + labels, case(*metrics))
     assert (value.text, value.is_bound) == (text, is_bound)
 
 
