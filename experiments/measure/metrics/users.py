@@ -81,6 +81,8 @@ def _availability(sample: Sample) -> float | None:
         return sample.counted.answered / due if due else None
     counts = totals.counts(of_open_loops, _span(sample))
     shares = [totals.time_served(users, _span(sample)), counts.answered / counts.due if counts.due else None]
+    if users.function and any(_outages(sample)):  # its clients may have spent the outage waiting for another function
+        shares.append(totals.time_served(users._replace(function=None), _span(sample)))
     return min((share for share in shares if share is not None), default=None)
 
 
@@ -142,7 +144,8 @@ AVAILABILITY = Metric(
     labels=IN_PHASES,
     more="If a fault lasts to the end, where it is healed, a later reply counts only if it took at most twice as long "
     "as the slowest earlier answer to the same client node and function, of those due since the last injection or in "
-    "the last second.",
+    "the last second. If a function of a closed loop had an outage, its share is at most that of all functions, since "
+    "its clients may have been waiting for another one.",
 )
 LONGEST_OUTAGE = Metric(
     "longest_outage_ms",

@@ -43,6 +43,13 @@ def test_the_availability_of_a_closed_loop_is_its_share_of_time():
     assert metrics_of(history, closed_loops=frozenset(["register"]))["availability"] == pytest.approx(0.4, abs=0.001)
 
 
+def test_reads_are_not_served_while_their_only_client_waits_for_a_write():
+    reads = [ok(due_ms, 100) for due_ms in (*range(1_000, 3_000, 100), *range(9_000, 11_000, 100))]
+    metrics = metrics_of([*reads, info(3_000, 6_000, "write")], closed_loops=frozenset(["register"]))
+    assert metrics["no_answers_ms[op=read]"] >= 6_000
+    assert metrics["availability[op=read]"] == pytest.approx(0.4, abs=0.001)
+
+
 @pytest.mark.parametrize(("outage_ms", "lower"), [((2_000, 3_000), 0.4), ((2_000, 10_000), 0.2)])
 def test_with_both_kinds_of_loop_availability_is_the_lower_share(outage_ms, lower):
     closed = [ok(1_000, 500, workload="jobs"), info(1_500, 6_000, workload="jobs"), ok(7_500, 3_500, workload="jobs")]
